@@ -1,11 +1,10 @@
-#include "services/cli/ops/approval/policy_change.h"
-#include "services/cli/line/definition_flags.h"
 #include "services/cli/front/policy_text.h"
-#include "services/cli/line/confirm.h"
-#include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 #include "services/cli/front/schema_text.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/line/definition_flags.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/ops/approval/policy_change.h"
+#include "services/cli/output/output_json.h"
 #include <stdio.h>
 #include <string.h>
 

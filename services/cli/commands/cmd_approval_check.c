@@ -1,16 +1,12 @@
 #include <stdio.h>
 
-#include "common/platform/os/log.h"
 #include "common/platform/schema/definition_json.h"
-#include "common/pure/base/hash.h"
-#include "common/pure/event/joint.h"
-#include "common/pure/schema/policy_capability.h"
+#include "services/cli/front/list_objects.h"
 #include "services/cli/front/policy_text.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/front/list_objects.h"
-#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/approval/approver_check.h"
+#include "services/cli/ops/cluster/key_names.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/output/output_json.h"
 
 static void report(const struct invocation *invocation, const struct approver_check *check,

@@ -1,11 +1,10 @@
 #include <stdio.h>
-#include <stdlib.h>
 
+#include "common/pure/base/utf8.h"
 #include "services/cli/front/approval_command.h"
 #include "services/cli/front/approval_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
-#include "common/pure/base/utf8.h"
 
 constexpr unsigned SUMMARY_COLUMNS = 60;
 

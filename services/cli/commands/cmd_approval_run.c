@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_show.h"
+#include "common/platform/os/child_program.h"
 #include "services/cli/front/approval_text.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/ops/approval/approval_wait.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/approval/approval_wait.h"
 #include "services/cli/output/output_text.h"
-#include "common/platform/os/child_program.h"
-#include "common/platform/json/json_show.h"
 
 static void set_text(json_t *action, const char *name, char *text)
 {

@@ -1,7 +1,7 @@
 #include <stdio.h>
 
-#include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/approval/approval_call.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 

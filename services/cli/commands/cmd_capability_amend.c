@@ -1,21 +1,14 @@
 /* Changes the terms of a capability, after it has listed what a narrowing would take away. */
-#include <stdlib.h>
 
 #include "common/platform/json/event_json.h"
 #include "common/platform/json/json_field.h"
-#include "common/platform/os/clock.h"
-#include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
-#include "services/cli/ops/approval/policy_warning.h"
-#include "services/cli/front/effects.h"
-#include "services/cli/ops/consortium/amendment.h"
-#include "services/cli/ops/lease/lease_text.h"
-#include "services/cli/line/confirm.h"
-#include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/front/capability_payload.h"
+#include "services/cli/front/effects.h"
 #include "services/cli/front/event_command.h"
-#include "common/pure/base/quantity.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/ops/approval/policy_warning.h"
+#include "services/cli/ops/consortium/amendment.h"
+#include "services/cli/output/output_json.h"
 
 static const struct resettable {
     const char *word, *field; /* of --reset, and of the payload */

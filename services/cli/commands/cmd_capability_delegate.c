@@ -1,6 +1,5 @@
-#include "services/cli/ops/consortium/ttl_check.h"
-#include "services/cli/line/say.h"
 #include "services/cli/front/grant_command.h"
+#include "services/cli/line/say.h"
 
 int cmd_capability_delegate(const struct invocation *invocation)
 {

@@ -1,12 +1,12 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/event/event.h"
-#include "services/cli/line/say.h"
-#include "services/cli/ops/cluster/capability_row.h"
-#include "services/cli/output/output_json.h"
-#include "services/cli/ops/submit/actor_key.h"
 #include "services/cli/front/event_command.h"
-#include "services/cli/ops/submit/key_rights.h"
+#include "services/cli/line/say.h"
 #include "services/cli/ops/approval/policy_warning.h"
+#include "services/cli/ops/cluster/capability_row.h"
+#include "services/cli/ops/submit/actor_key.h"
+#include "services/cli/ops/submit/key_rights.h"
+#include "services/cli/output/output_json.h"
 
 /* Whoever revokes to get room back would otherwise look for it in vain. */
 static void say_leases_left(const struct invocation *invocation)

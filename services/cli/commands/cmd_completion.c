@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/line/help.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/cluster/known_members.h"
 
 static void print_options(option_set options, const char *before, const char *between)
 {

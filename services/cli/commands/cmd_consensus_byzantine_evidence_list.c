@@ -1,9 +1,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "services/cli/line/parse_value.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/cluster/evidence_file.h"
-#include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 

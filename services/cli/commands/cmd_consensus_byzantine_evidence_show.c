@@ -1,5 +1,3 @@
-#include <stdio.h>
-
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"

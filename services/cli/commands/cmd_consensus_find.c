@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "services/cli/ops/governance/finder.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/ops/governance/finder.h"
 #include "services/cli/output/output_json.h"
 
 constexpr unsigned TIMEOUT_MS = 10000;

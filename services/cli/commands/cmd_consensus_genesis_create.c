@@ -1,8 +1,8 @@
+#include "services/cli/front/genesis_report.h"
 #include "services/cli/line/key_options.h"
 #include "services/cli/line/option_values.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/dev/genesis_plan.h"
-#include "services/cli/front/genesis_report.h"
 
 static bool add(const char **list, uint32_t *n, uint32_t max, const char *value)
 {

@@ -2,12 +2,12 @@
 
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/keys/genesis.h"
+#include "services/cli/front/genesis_report.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/option_values.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/dev/genesis_plan.h"
 #include "services/cli/ops/keys/key_file.h"
-#include "services/cli/front/genesis_report.h"
 
 static enum apm_err sign(json_t *json, const char *file, struct command_error *error)
 {

@@ -1,9 +1,9 @@
 #include "common/platform/keys/genesis.h"
 #include "common/platform/keys/kernel_schema.h"
+#include "services/cli/front/genesis_report.h"
 #include "services/cli/line/option_values.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/dev/genesis_plan.h"
-#include "services/cli/front/genesis_report.h"
 
 /* Whatever rules the file names, because its maker chooses them. */
 static enum apm_err check_founders(const char *path, struct error_detail *detail)

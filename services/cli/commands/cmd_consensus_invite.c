@@ -1,9 +1,9 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
+#include "services/cli/line/parse_value.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/governance/token.h"
-#include "services/cli/line/parse_value.h"
 
 constexpr unsigned LIFE_MS = 86400000; /* a day: also the most that a node allows */
 

@@ -1,9 +1,8 @@
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "common/pure/base/quantity.h"
-#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 

@@ -1,10 +1,10 @@
 #include <stdio.h>
 
+#include "services/cli/front/service_report.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/dev/dev_control.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/front/service_report.h"
 
 static void add_row(struct table *table, const json_t *node, const json_t *service)
 {

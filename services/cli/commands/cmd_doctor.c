@@ -1,6 +1,6 @@
+#include "services/cli/front/host_report.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/doctor/checkup.h"
-#include "services/cli/front/host_report.h"
 #include "services/cli/output/output_json.h"
 
 int cmd_doctor(const struct invocation *invocation)

@@ -1,9 +1,9 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
+#include "services/cli/front/move_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/etcd/move_export.h"
-#include "services/cli/front/move_command.h"
 #include "services/cli/output/output_json.h"
 
 static void advise_raise(const struct export_result *result)

@@ -5,9 +5,9 @@
 #include "common/pure/etcd/etcd_name.h"
 #include "common/pure/governance/room.h"
 #include "services/cli/front/decision_command.h"
+#include "services/cli/front/move_command.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/etcd/move_import.h"
-#include "services/cli/front/move_command.h"
 #include "services/cli/output/output_json.h"
 
 constexpr unsigned MARGIN_MS = 60000;

@@ -1,8 +1,7 @@
+#include "services/cli/front/submit_report.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/submit/full_room.h"
 #include "services/cli/ops/submit/submit_input.h"
-#include "services/cli/front/submit_report.h"
-#include "services/cli/ops/submit/submit_event.h"
 
 static void say_room(const struct invocation *invocation, const struct submitter *submitter,
                      const struct batch_event *event, enum outcome code)

@@ -1,6 +1,5 @@
 #include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -8,8 +7,8 @@
 
 #include "common/platform/os/child_program.h"
 #include "common/pure/base/quantity.h"
-#include "services/cli/ops/lease/file_fence.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/lease/file_fence.h"
 
 static bool read_token(const struct invocation *invocation, uint64_t *ret_token)
 {

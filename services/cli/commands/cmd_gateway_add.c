@@ -1,12 +1,12 @@
 #include <stdio.h>
 
 #include "common/pure/event/rights.h"
+#include "services/cli/front/caller_report.h"
+#include "services/cli/front/capability_payload.h"
 #include "services/cli/line/caller_options.h"
 #include "services/cli/line/grant_options.h"
 #include "services/cli/ops/gateway/caller_add.h"
 #include "services/cli/ops/gateway/caller_folder.h"
-#include "services/cli/front/caller_report.h"
-#include "services/cli/front/capability_payload.h"
 
 static enum apm_err read_scope(const struct invocation *invocation, struct caller_file *file,
                                struct grant_plan *ret_plan, struct command_error *error)

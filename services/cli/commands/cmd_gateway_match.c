@@ -5,8 +5,8 @@
 #include "common/platform/json/json_show.h"
 #include "services/cli/line/caller_options.h"
 #include "services/cli/line/say.h"
-#include "services/cli/ops/login/id_token.h"
 #include "services/cli/ops/gateway/token_trial.h"
+#include "services/cli/ops/login/id_token.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 

@@ -1,13 +1,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "services/cli/front/capability_payload.h"
 #include "services/cli/line/caller_options.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/gateway/caller_folder.h"
 #include "services/cli/ops/gateway/caller_renew.h"
 #include "services/cli/ops/gateway/credential.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/front/capability_payload.h"
 
 /* Returns the exit code. */
 static int renew(const struct invocation *invocation, const struct caller_folder *folder,

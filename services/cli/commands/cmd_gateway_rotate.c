@@ -1,11 +1,11 @@
 #include <stdio.h>
 
+#include "services/cli/front/caller_report.h"
 #include "services/cli/line/caller_options.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/gateway/caller_folder.h"
 #include "services/cli/ops/gateway/caller_rotate.h"
 #include "services/cli/ops/gateway/credential.h"
-#include "services/cli/front/caller_report.h"
 
 int cmd_gateway_rotate(const struct invocation *invocation)
 {

@@ -1,12 +1,12 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/ops/governance/board_client.h"
 #include "services/cli/front/proposal_report.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/governance/board_client.h"
+#include "services/cli/ops/governance/past_changes.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/ops/governance/past_changes.h"
 
 static void print_json(const struct board *board)
 {

@@ -1,7 +1,6 @@
 #include "common/pure/governance/room.h"
-#include "services/cli/ops/cluster/reading.h"
-#include "services/cli/ops/governance/raise_limit.h"
 #include "services/cli/front/answer.h"
+#include "services/cli/ops/governance/raise_limit.h"
 #include "services/cli/output/output_text.h"
 
 static bool may_change(const json_t *body, const char *name)

@@ -1,12 +1,12 @@
 #include <stdio.h>
 
 #include "common/platform/os/log.h"
+#include "services/cli/front/list_objects.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/ops/object/key_naming.h"
-#include "services/cli/front/list_objects.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/ops/submit/actor_key.h"
+#include "services/cli/output/output_json.h"
 
 static int list(const struct invocation *invocation)
 {

@@ -3,13 +3,13 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/key_text.h"
 #include "common/platform/keys/ssh_agent.h"
+#include "common/platform/os/log.h"
+#include "common/pure/event/event.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/keys/key_file.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/ops/submit/actor_key.h"
-#include "common/platform/os/log.h"
 #include "services/cli/ops/submit/submit_event.h"
-#include "common/pure/event/event.h"
+#include "services/cli/output/output_json.h"
 
 static enum apm_err sign_consent(const struct invocation *invocation, struct grantee *grantee,
                                  struct command_error *error)

@@ -5,11 +5,11 @@
 
 #include "common/platform/keys/ssh_agent.h"
 #include "common/pure/event/rotation.h"
-#include "services/cli/ops/approval/policy_warning.h"
+#include "services/cli/front/event_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/line/successor_key.h"
+#include "services/cli/ops/approval/policy_warning.h"
 #include "services/cli/ops/submit/actor_key.h"
-#include "services/cli/front/event_command.h"
 
 /* What is rotated to what. */
 struct change {

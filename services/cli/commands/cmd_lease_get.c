@@ -1,7 +1,7 @@
 #include <stdio.h>
 
-#include "services/cli/front/list_objects.h"
 #include "services/cli/front/lease_columns.h"
+#include "services/cli/front/list_objects.h"
 
 static const char *const columns[] = {
     "resource", "holder", "state", "issued_ms", "expires_ms", "token", LEASE_PARTY_COLUMNS};

@@ -1,10 +1,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "services/cli/front/list_objects.h"
 #include "services/cli/front/lease_columns.h"
-#include "services/cli/ops/lease/lease_selection.h"
+#include "services/cli/front/list_objects.h"
 #include "services/cli/line/parse_value.h"
+#include "services/cli/ops/lease/lease_selection.h"
 
 static const char *const columns[] = {"resource",   "holder",     "state", "issued_ms",
                                       "expires_ms", "capability", "token", LEASE_PARTY_COLUMNS};

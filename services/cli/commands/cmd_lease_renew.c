@@ -1,4 +1,3 @@
-#include "common/platform/json/json_field.h"
 #include "services/cli/front/lease_command.h"
 #include "services/cli/line/parse_value.h"
 

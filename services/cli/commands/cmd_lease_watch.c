@@ -1,5 +1,5 @@
-#include "services/cli/line/parse_value.h"
 #include "services/cli/front/watch_command.h"
+#include "services/cli/line/parse_value.h"
 
 int cmd_lease_watch(const struct invocation *invocation)
 {

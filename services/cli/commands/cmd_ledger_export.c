@@ -3,8 +3,8 @@
 
 #include "common/platform/ledger/backup/ledger_export.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/ops/ledger/backup_export.h"
 
 static int report(const struct invocation *invocation, const struct ledger_export_totals *totals,

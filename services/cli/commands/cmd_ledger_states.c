@@ -1,8 +1,8 @@
 #include <stdio.h>
 
+#include "services/cli/front/answer.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/lease/lease_text.h"
-#include "services/cli/front/answer.h"
 #include "services/cli/output/output_text.h"
 
 static void add_state(struct table *table, const json_t *state)

@@ -1,5 +1,5 @@
-#include "services/cli/line/parse_value.h"
 #include "services/cli/front/watch_command.h"
+#include "services/cli/line/parse_value.h"
 
 constexpr unsigned LINES_DEFAULT = 20;
 constexpr unsigned LINES_MAX = 100000;

@@ -5,8 +5,8 @@
 #include "common/platform/ledger/backup/ledger_import.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/ops/ledger/ledger_verify.h"
 
 typedef unsigned long long ull;

@@ -5,8 +5,8 @@
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
-#include "services/cli/ops/consortium/consortium_file_export.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/consortium/consortium_file_export.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 8)
 

@@ -1,4 +1,3 @@
-#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/front/answer.h"
 #include "services/cli/ops/cluster/control_text.h"
 #include "services/cli/output/output_text.h"

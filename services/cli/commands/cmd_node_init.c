@@ -3,12 +3,12 @@
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
+#include "services/cli/front/host_report.h"
 #include "services/cli/line/host_options.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/node_conf.h"
 #include "services/cli/ops/doctor/checkup.h"
 #include "services/cli/ops/host/host_setup.h"
-#include "services/cli/front/host_report.h"
 
 static void report(const struct invocation *invocation, const struct card *card,
                    const struct conf *conf)

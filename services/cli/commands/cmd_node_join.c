@@ -1,7 +1,7 @@
+#include "services/cli/front/host_report.h"
 #include "services/cli/line/host_options.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/host/joiner.h"
-#include "services/cli/front/host_report.h"
 
 int cmd_node_join(const struct invocation *invocation)
 {

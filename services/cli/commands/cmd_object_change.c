@@ -1,7 +1,7 @@
 #include "common/platform/json/json_input.h"
 #include "common/platform/proof/proof.h"
-#include "services/cli/line/say.h"
 #include "services/cli/front/object_write.h"
+#include "services/cli/line/say.h"
 
 /* JSON takes up to six characters for a byte of the largest transaction. */
 #define FILE_BYTES_MAX (12u * MIB)

@@ -1,10 +1,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "services/cli/line/confirm.h"
-#include "services/cli/line/parse_value.h"
-#include "services/cli/front/object_write.h"
 #include "common/pure/event/outcome.h"
+#include "services/cli/front/object_write.h"
+#include "services/cli/line/parse_value.h"
 
 static int delete_prefix(const struct invocation *invocation)
 {

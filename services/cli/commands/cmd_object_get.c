@@ -1,8 +1,7 @@
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "services/cli/line/say.h"
 #include "services/cli/front/object_read.h"
+#include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"

@@ -3,12 +3,12 @@
 #include <unistd.h>
 #include <string.h>
 
-#include "services/cli/line/parse_value.h"
+#include "common/platform/json/json_show.h"
 #include "services/cli/front/object_read.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"
-#include "common/platform/json/json_show.h"
-#include "services/cli/output/output_json.h"
 
 constexpr unsigned TERMINAL_ROWS = 100;
 

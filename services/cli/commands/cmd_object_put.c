@@ -1,8 +1,8 @@
 #include <unistd.h>
 
 #include "common/platform/os/file.h"
-#include "services/cli/line/say.h"
 #include "services/cli/front/object_write.h"
+#include "services/cli/line/say.h"
 
 /* A value is any bytes, so nothing is decoded. */
 static enum apm_err read_value(const char *path, struct buf *ret_value, struct command_error *error)

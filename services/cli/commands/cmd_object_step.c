@@ -2,8 +2,8 @@
 
 #include "common/platform/os/text_file.h"
 #include "common/pure/step/step.h"
-#include "services/cli/line/parse_value.h"
 #include "services/cli/front/object_write.h"
+#include "services/cli/line/parse_value.h"
 
 #define FILE_BYTES_MAX (1u * MIB)
 

@@ -1,6 +1,6 @@
-#include "services/cli/line/parse_value.h"
 #include "services/cli/front/object_write.h"
 #include "services/cli/front/watch_command.h"
+#include "services/cli/line/parse_value.h"
 
 int cmd_object_watch(const struct invocation *invocation)
 {

@@ -1,6 +1,6 @@
 #include "common/pure/base/quantity.h"
-#include "services/cli/line/say.h"
 #include "services/cli/front/observe_command.h"
+#include "services/cli/line/say.h"
 
 int cmd_observe_add(const struct invocation *invocation)
 {

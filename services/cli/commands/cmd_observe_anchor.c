@@ -1,9 +1,9 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/observe/observe_anchor.h"
-#include "services/cli/front/observe_command.h"
 
 int cmd_observe_anchor(const struct invocation *invocation)
 {

@@ -2,9 +2,9 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/observe/observed_file.h"
-#include "services/cli/front/observe_command.h"
 
 int cmd_observe_check(const struct invocation *invocation)
 {

@@ -2,8 +2,8 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
-#include "services/cli/ops/observe/observer.h"
 #include "services/cli/front/observe_command.h"
+#include "services/cli/ops/observe/observer.h"
 #include "services/cli/output/output_text.h"
 
 /* One row for each side. */

@@ -7,10 +7,10 @@
 #include "common/platform/proof/proof.h"
 #include "common/pure/base/quantity.h"
 #include "common/pure/base/text.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/observe/observe_history.h"
 #include "services/cli/ops/observe/observer.h"
-#include "services/cli/front/observe_command.h"
 #include "services/cli/output/value_text.h"
 
 static enum apm_err parse(const struct invocation *invocation, struct wire_observe_get *ret_get,

@@ -3,10 +3,10 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/observe/observe_history.h"
 #include "services/cli/ops/observe/observer.h"
-#include "services/cli/front/observe_command.h"
 #include "services/cli/output/output_text.h"
 
 constexpr unsigned ROWS_MAX = 1000000;

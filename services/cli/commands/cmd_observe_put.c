@@ -5,10 +5,10 @@
 #include "common/platform/json/json_input.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/text_file.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/observe/node_write.h"
 #include "services/cli/ops/observe/observed_file.h"
-#include "services/cli/front/observe_command.h"
 #include "services/cli/output/output_json.h"
 
 /* Leaves room for indentation and escapes. */

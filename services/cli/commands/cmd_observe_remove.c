@@ -1,9 +1,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/observe/cleanup.h"
-#include "services/cli/front/observe_command.h"
 
 static void list_in_json(const struct cleanup *self, const json_t *values)
 {

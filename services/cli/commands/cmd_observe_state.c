@@ -3,10 +3,10 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/observe/observe_state.h"
 #include "services/cli/ops/observe/observer.h"
-#include "services/cli/front/observe_command.h"
 #include "services/cli/output/output_text.h"
 
 static void print_table(struct observer *observer, const json_t *all)

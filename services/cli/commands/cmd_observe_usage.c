@@ -3,10 +3,10 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/observe/observe_usage.h"
 #include "services/cli/ops/observe/observer.h"
-#include "services/cli/front/observe_command.h"
 
 /* Free it. */
 static char *note_of(struct observer *observer, const struct observe_usage *usage,

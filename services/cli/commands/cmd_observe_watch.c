@@ -1,10 +1,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/observe/observe_watch.h"
 #include "services/cli/ops/observe/observer.h"
-#include "services/cli/front/observe_command.h"
 
 static bool print_json(void *, struct observer *, const json_t *values)
 {

@@ -7,13 +7,13 @@
 #include "common/platform/proof/proof.h"
 #include "common/platform/proof/proof_content.h"
 #include "common/pure/base/text.h"
+#include "services/cli/front/observe_command.h"
 #include "services/cli/line/archive_options.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/ledger/archive_record.h"
 #include "services/cli/ops/observe/observer.h"
-#include "services/cli/front/observe_command.h"
 #include "services/cli/output/output_json.h"
 
 constexpr unsigned PROOF_TIMEOUT_MS = 10000;

@@ -1,7 +1,7 @@
+#include "services/cli/front/schema_text.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/schema/schema_change.h"
-#include "services/cli/front/schema_text.h"
 
 int cmd_schema_approve(const struct invocation *invocation)
 {

@@ -4,14 +4,14 @@
 #include "common/platform/json/json_split.h"
 #include "common/platform/os/text_file.h"
 #include "common/platform/schema/definition_diff.h"
+#include "common/platform/schema/definition_file.h"
+#include "common/platform/schema/step_json.h"
+#include "common/platform/schema/value_json.h"
+#include "common/pure/base/hash.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "common/platform/schema/step_json.h"
-#include "common/platform/schema/value_json.h"
-#include "common/pure/base/hash.h"
-#include "common/platform/schema/definition_file.h"
 
 #define EVENTS_BYTES_MAX (256u * (size_t)MIB)
 #define DIFF_BYTES_MAX (4u * MIB)

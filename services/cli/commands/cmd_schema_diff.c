@@ -4,8 +4,8 @@
 #include "common/platform/schema/definition_diff.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/line/say.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/ops/schema/schema_choice.h"
+#include "services/cli/output/output_json.h"
 
 struct side {
     struct definition *definition;

@@ -1,9 +1,9 @@
 #include "common/platform/json/json_field.h"
+#include "services/cli/front/list_objects.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/front/list_objects.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/ops/schema/schema_choice.h"
+#include "services/cli/output/output_json.h"
 
 static const char *const columns[] = {"registered_ms", "namespace", "prefix",        "type",
                                       "version",       "seq",       "registered_by", "digest"};

@@ -4,8 +4,8 @@
 #include "common/platform/keys/kernel_schema.h"
 #include "services/cli/front/list_objects.h"
 #include "services/cli/line/say.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/ops/schema/schema_choice.h"
+#include "services/cli/output/output_json.h"
 
 static const char *const columns[] = {"type",  "namespace", "version", "state",
                                       "bytes", "digest",    "prefix"};

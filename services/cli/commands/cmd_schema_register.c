@@ -2,13 +2,13 @@
 #include <string.h>
 
 #include "common/pure/base/hash.h"
-#include "services/cli/line/definition_flags.h"
-#include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_json.h"
-#include "services/cli/ops/schema/schema_change.h"
-#include "services/cli/ops/object/key_naming.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/definition_doubts.h"
+#include "services/cli/line/definition_flags.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/ops/object/key_naming.h"
+#include "services/cli/ops/schema/schema_change.h"
+#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
 static void print(const struct invocation *invocation, const struct schema_change *change,

@@ -1,9 +1,9 @@
 #include <stdio.h>
 
 #include "common/platform/schema/definition_retire.h"
-#include "services/cli/ops/approval/policy_change.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/say.h"
+#include "services/cli/ops/approval/policy_change.h"
 #include "services/cli/output/output_json.h"
 
 static enum apm_err make_retired(struct schema_change *change, struct command_error *error)

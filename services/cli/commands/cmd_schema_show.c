@@ -1,6 +1,6 @@
 #include "services/cli/line/say.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/ops/schema/schema_choice.h"
+#include "services/cli/output/output_json.h"
 
 /* The schema itself; with --json all that is known of it. */
 int cmd_schema_show(const struct invocation *invocation)

@@ -1,12 +1,12 @@
 #include <stdio.h>
 
 #include "common/platform/service/program.h"
+#include "services/cli/front/service_report.h"
 #include "services/cli/line/say.h"
 #include "services/cli/ops/cluster/cluster.h"
 #include "services/cli/ops/cluster/service_verb.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/front/service_report.h"
 
 /* Only the services; databases are managed elsewhere. */
 static json_t *services_of(const json_t *node)

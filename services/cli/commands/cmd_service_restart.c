@@ -1,6 +1,6 @@
+#include "services/cli/front/service_report.h"
 #include "services/cli/line/command.h"
 #include "services/cli/ops/cluster/service_verb.h"
-#include "services/cli/front/service_report.h"
 
 int cmd_service_restart(const struct invocation *invocation)
 {

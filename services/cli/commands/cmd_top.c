@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
+#include "services/cli/front/top_text.h"
 #include "services/cli/line/say.h"
+#include "services/cli/line/terminal.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "services/cli/line/terminal.h"
-#include "services/cli/front/top_text.h"
 
 #define SCREEN_BYTES_MAX (256u * KIB)
 constexpr unsigned COLUMNS_DEFAULT = 110;

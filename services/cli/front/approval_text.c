@@ -3,17 +3,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/os/log.h"
+#include "common/platform/json/json_show.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/advice.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/utf8.h"
 #include "services/cli/ops/approval/approval_call.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/output/output_text.h"
-#include "common/platform/json/json_show.h"
-#include "common/pure/base/utf8.h"
-#include "services/cli/ops/cluster/key_names.h"
 
 /* Enough for 4,096 values, each with a path of 32 KiB that is all escapes. */
 #define TEXT_BYTES_MAX (1024u * (size_t)MIB)

@@ -1,10 +1,10 @@
 #include "services/cli/front/capability_payload.h"
 
 #include "common/pure/event/rights.h"
+#include "services/cli/front/ttl_limit.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/line/suggest.h"
 #include "services/cli/ops/submit/actor_key.h"
-#include "services/cli/front/ttl_limit.h"
 
 static struct suggestion suggest_right(const char *name)
 {

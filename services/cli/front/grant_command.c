@@ -2,14 +2,14 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/event/event.h"
+#include "services/cli/front/capability_payload.h"
+#include "services/cli/front/event_command.h"
+#include "services/cli/front/ttl_limit.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/ops/consortium/ttl_check.h"
 #include "services/cli/ops/object/key_naming.h"
-#include "services/cli/front/capability_payload.h"
-#include "services/cli/front/event_command.h"
 #include "services/cli/ops/submit/full_table.h"
 #include "services/cli/ops/submit/grantee.h"
-#include "services/cli/front/ttl_limit.h"
 
 static void note_shares(const struct invocation *invocation)
 {
@@ -48,13 +48,14 @@ static int submit_grant(const struct invocation *invocation, json_t *payload,
         APM_OK)
         return say_error(invocation, &error);
     struct grantor grantor = {&submitter, .space = space != nullptr ? space : NAMESPACE_KERNEL};
-    const int code = ttl_limit_read(invocation, &limit_ms, &error) == APM_OK &&
-                             (limit_ms == 0 ||
-                              ttl_check_grant(&invocation->target, limit_ms, apm2_key_public(submitter.key),
-                                    payload, &grantor.amendment, &error) == APM_OK) &&
-                             grantee_submit(grantee, &grantor, payload, &batches, &error) == APM_OK
-                         ? report_grant(invocation, &grantor, type, batches.list)
-                         : say_error(invocation, &error);
+    const int code =
+        ttl_limit_read(invocation, &limit_ms, &error) == APM_OK &&
+                (limit_ms == 0 ||
+                 ttl_check_grant(&invocation->target, limit_ms, apm2_key_public(submitter.key),
+                                 payload, &grantor.amendment, &error) == APM_OK) &&
+                grantee_submit(grantee, &grantor, payload, &batches, &error) == APM_OK
+            ? report_grant(invocation, &grantor, type, batches.list)
+            : say_error(invocation, &error);
     if (batches.list != nullptr)
         submit_tell_request(&submitter, batches.list);
     json_decref(grantor.amendment);
@@ -73,8 +74,8 @@ int grant_command(const struct invocation *invocation)
 
     const bool is_read = capability_payload(invocation, &payload, &grantee, &error) == APM_OK &&
                          named_key_check(name, &error) == APM_OK;
-    int code = is_read ? submit_grant(invocation, payload, &grantee)
-                       : say_error(invocation, &error);
+    int code =
+        is_read ? submit_grant(invocation, payload, &grantee) : say_error(invocation, &error);
     const struct key key = grantee.pair.public_key;
     sign_pair_wipe(&grantee.pair);
     json_decref(payload);

@@ -3,12 +3,12 @@
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
+#include "services/cli/front/event_command.h"
+#include "services/cli/line/parse_value.h"
 #include "services/cli/ops/lease/lease_submit.h"
 #include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/ops/lease/recall.h"
-#include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/front/event_command.h"
 
 static void print_grant(const struct invocation *invocation, const struct lease_call *call)
 {

@@ -4,18 +4,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/json_show.h"
 #include "common/platform/os/date.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/quantity.h"
 #include "common/pure/event/event.h"
 #include "common/pure/event/joint.h"
+#include "services/cli/front/answer.h"
 #include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/front/answer.h"
 #include "services/cli/output/output_text.h"
-#include "common/platform/json/json_show.h"
-#include "common/platform/json/json_field.h"
-#include "common/pure/base/quantity.h"
 
 /* A shorter list shows no progress. */
 constexpr unsigned QUIET_PAGES = 20;

@@ -1,14 +1,12 @@
 #include "services/cli/front/object_write.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/text.h"
 #include "common/pure/event/event.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
-#include "common/pure/event/refusal.h"
 
 static const struct bounds exit_codes = {0, 255};
 

@@ -1,9 +1,9 @@
 /* Turns a finished plan into the JSON and the text that `apm2 namespace plan` shows. */
 #include "services/cli/front/plan_report.h"
 
+#include "services/cli/front/acts_text.h"
 #include "services/cli/front/effects.h"
 #include "services/cli/ops/consortium/plan_steps.h"
-#include "services/cli/front/acts_text.h"
 
 static json_t *list_of(json_t *set)
 {

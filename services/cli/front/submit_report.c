@@ -6,9 +6,9 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/event/refusal.h"
 #include "services/cli/line/say.h"
 #include "services/cli/output/output_json.h"
-#include "common/pure/event/refusal.h"
 
 constexpr unsigned FAILURE_LINES_MAX = 20;
 

@@ -4,9 +4,9 @@
 #include <stdio.h>
 
 #include "common/platform/os/mem.h"
+#include "services/cli/front/watch_text.h"
 #include "services/cli/line/option_values.h"
 #include "services/cli/line/say.h"
-#include "services/cli/front/watch_text.h"
 
 struct printer {
     bool is_json, shows_party;

@@ -1,16 +1,15 @@
 #include "services/cli/front/watch_text.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_show.h"
+#include "common/platform/json/party_json.h"
 #include "common/platform/os/date.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/one_line.h"
+#include "services/cli/ops/cluster/key_names.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"
-#include "common/platform/json/json_show.h"
-#include "services/cli/ops/cluster/key_names.h"
-#include "common/platform/json/party_json.h"
 
 static struct date_text time_of(const json_t *json)
 {

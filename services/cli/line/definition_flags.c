@@ -2,18 +2,14 @@
 
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/pure/base/ssh_key.h"
-#include "common/platform/os/log.h"
-#include "services/cli/ops/keys/key_file.h"
-#include "services/cli/line/parse_value.h"
 #include "common/platform/schema/definition_file.h"
-#include "common/pure/base/utf8.h"
 #include "common/pure/event/event.h"
 #include "services/cli/line/definition_doubts.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/ops/keys/key_file.h"
 
 static enum apm_err add_approver(const char *text, struct definition_flags *flags,
                                  struct command_error *error)

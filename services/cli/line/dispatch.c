@@ -7,11 +7,11 @@
 #include "common/platform/os/buf.h"
 #include "services/cli/line/help.h"
 #include "services/cli/line/key_options.h"
-#include "services/cli/ops/keys/key_source.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/line/say.h"
 #include "services/cli/line/terminal.h"
 #include "services/cli/ops/cluster/session.h"
+#include "services/cli/ops/keys/key_source.h"
 
 /* Asked for, it is an answer; otherwise the command is incomplete. */
 static int help_group(const struct invocation *invocation, const char *words)

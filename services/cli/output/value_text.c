@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_show.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/utf8.h"
 #include "services/cli/output/output_text.h"
-#include "common/platform/json/json_show.h"
 
 char *value_text(const json_t *object)
 {

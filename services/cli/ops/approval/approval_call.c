@@ -5,7 +5,6 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"
-#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/submit/rejected_write.h"
 

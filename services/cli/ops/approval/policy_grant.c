@@ -1,18 +1,15 @@
 #include "services/cli/ops/approval/policy_grant.h"
 
-#include <stdio.h>
-
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
-#include "services/cli/ops/approval/policy_voters.h"
-#include "services/cli/ops/base/phrases.h"
-#include "services/cli/ops/submit/actor_key.h"
 #include "common/pure/schema/policy_capability.h"
 #include "services/cli/ops/approval/policy_change.h"
+#include "services/cli/ops/approval/policy_voters.h"
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/ops/cluster/key_names.h"
-#include "services/cli/ops/submit/grantee.h"
 #include "services/cli/ops/cluster/reading.h"
+#include "services/cli/ops/submit/actor_key.h"
+#include "services/cli/ops/submit/grantee.h"
 
 enum apm_err policy_requesters_read(struct word_list texts,
                                     struct policy_requesters *ret_requesters,

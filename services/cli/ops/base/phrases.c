@@ -2,8 +2,6 @@
 
 #include <stdio.h>
 
-#include "common/pure/base/must.h"
-
 void scalar_text(const json_t *value, char out[SCALAR_BYTES])
 {
     if (json_is_string(value))

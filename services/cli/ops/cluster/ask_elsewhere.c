@@ -1,6 +1,5 @@
 #include "services/cli/ops/cluster/ask_elsewhere.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

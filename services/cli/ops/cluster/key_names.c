@@ -5,12 +5,12 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
-#include "common/platform/schema/policy_json.h"
-#include "services/cli/ops/cluster/reading.h"
 #include "common/platform/json/party_json.h"
+#include "common/platform/os/mem.h"
+#include "common/platform/schema/policy_json.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
-#include "common/platform/os/mem.h"
+#include "services/cli/ops/cluster/reading.h"
 
 /* Consumes the arguments. nullptr: there is no answer. */
 static json_t *read_about(const struct target *target, const char *verb, json_t *args)

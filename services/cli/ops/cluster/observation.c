@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <stdio.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
@@ -10,7 +11,6 @@
 #include "common/pure/feed/feed.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/cluster/known_namespace.h"
-#include "common/platform/json/json_field.h"
 
 constexpr unsigned ASK_TIMEOUT_MS = 10000;
 /* When the validators change, anti-entropy begins anew on all nodes at once. */

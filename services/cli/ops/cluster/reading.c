@@ -1,6 +1,5 @@
 #include "services/cli/ops/cluster/reading.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/keys/keyfile.h"

@@ -1,9 +1,7 @@
 #include "services/cli/ops/cluster/session.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/admin.h"
 #include "common/pure/event/error_code.h"

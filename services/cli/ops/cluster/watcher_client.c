@@ -14,12 +14,12 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/os/supervisor.h"
 #include "common/platform/service/admin.h"
+#include "common/platform/service/program.h"
 #include "common/pure/wire/wire.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/process.h"
-#include "common/platform/os/supervisor.h"
-#include "common/platform/service/program.h"
 
 #define ANSWER_BYTES_MAX (192u * KIB)
 constexpr unsigned ANSWER_TIMEOUT_S = 5;

@@ -4,11 +4,10 @@
 
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/governance/parameter.h"
 #include "services/cli/ops/consortium/consortium_file.h"
-#include "common/platform/json/json_field.h"
 
 /* One grant of the root, with the member and the kind under which the file will list it. */
 struct exported_grant {

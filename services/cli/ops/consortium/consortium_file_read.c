@@ -6,7 +6,6 @@
 #include "common/platform/schema/definition_file.h"
 #include "common/platform/schema/schema_locate.h"
 #include "common/platform/schema/value_json.h"
-#include "common/pure/base/text.h"
 #include "common/pure/governance/parameter.h"
 #include "services/cli/ops/consortium/file_value.h"
 #include "services/cli/ops/submit/actor_key.h"

@@ -4,7 +4,6 @@
  *
  * Where the snapshot lacks a figure, the check assumes the best case, so it refuses no plan that
  * fits. */
-#include "common/platform/json/json_field.h"
 #include "common/pure/base/must.h"
 #include "common/pure/schema/namespace_room.h"
 #include "services/cli/ops/consortium/plan_steps.h"

@@ -6,7 +6,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/schema/namespace_room.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "services/cli/ops/submit/submitter.h"
 #include "services/cli/ops/consortium/plan_steps.h"
 
 /* The limit for the names in one query. Escaping them as JSON may double their size. */

@@ -11,12 +11,10 @@
 #include "common/platform/schema/schema_row.h"
 #include "common/pure/event/joint.h"
 #include "common/pure/governance/parameter.h"
-#include "common/pure/schema/namespace_room.h"
 #include "services/cli/ops/base/listener.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/ops/governance/approved.h"
-#include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned IDS_PER_QUERY = 64;
 

@@ -2,7 +2,6 @@
  * version knows. */
 #include "services/cli/ops/doctor/doctor.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/db/conninfo.h"

@@ -1,7 +1,6 @@
 /* Who the node is: its keys, its genesis, and whether its settings say the same. */
 #include "services/cli/ops/doctor/doctor.h"
 
-#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -2,8 +2,6 @@
  * This is the place that tells the way back. */
 #include "services/cli/ops/doctor/doctor.h"
 
-#include <stdio.h>
-
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/keygen.h"
 #include "services/cli/ops/cluster/ask.h"

@@ -7,7 +7,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/etcd/etcd_term.h"
 #include "services/cli/ops/etcd/move_pages.h"
-#include "services/cli/ops/submit/submitter.h"
 
 #define MARK_NAME "!!importing"
 constexpr unsigned ASK_TIMEOUT_MS = 30000;

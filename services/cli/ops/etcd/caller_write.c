@@ -1,7 +1,6 @@
 #include "services/cli/ops/etcd/caller_write.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
@@ -11,7 +10,6 @@
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/etcd/caller_read.h"
-#include "services/cli/ops/submit/submitter.h"
 
 constexpr unsigned LEASES_AT_ONCE = 256;
 /* Leases are renewed when this part of their margin has passed. */

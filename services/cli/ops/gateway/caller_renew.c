@@ -1,9 +1,9 @@
 #include "services/cli/ops/gateway/caller_renew.h"
 
 #include "common/platform/json/json_field.h"
-#include "services/cli/ops/consortium/forecast.h"
 #include "services/cli/ops/cluster/capability_row.h"
 #include "services/cli/ops/cluster/reading.h"
+#include "services/cli/ops/consortium/forecast.h"
 #include "services/cli/ops/gateway/caller_rights.h"
 
 /* The logins that an amendment pays for at least, because an earlier end narrows them. */

@@ -10,8 +10,8 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/cluster/ask.h"
-#include "services/cli/ops/submit/submit_event.h"
 #include "services/cli/ops/governance/past_changes.h"
+#include "services/cli/ops/submit/submit_event.h"
 
 constexpr unsigned OUTCOME_TIMEOUT_MS = 30000;
 constexpr unsigned PAUSE_MS = 50;

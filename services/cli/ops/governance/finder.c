@@ -1,7 +1,6 @@
 #include "services/cli/ops/governance/finder.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"

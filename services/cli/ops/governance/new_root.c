@@ -7,7 +7,6 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/approval.h"
 #include "common/pure/event/joint.h"
-#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/keys/key_file.h"
 #include "services/cli/ops/submit/actor_key.h"

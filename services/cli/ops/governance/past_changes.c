@@ -6,10 +6,9 @@
 #include "common/pure/base/text.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/event/refusal.h"
-#include "services/cli/ops/base/phrases.h"
+#include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/cluster/session.h"
 #include "services/cli/ops/governance/board_client.h"
-#include "services/cli/ops/cluster/reading.h"
 
 constexpr unsigned TIMEOUT_MS = 30000;
 /* A search reads whole ledgers, so a few mistyped digits do not start one. */

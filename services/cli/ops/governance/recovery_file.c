@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "common/platform/json/canonical_json.h"
-#include "common/platform/json/json_input.h"
 #include "common/platform/json/json_field.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"

@@ -1,8 +1,8 @@
 #include "services/cli/ops/governance/removal.h"
 
 #include "common/platform/os/clock.h"
-#include "common/pure/cert/cert.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/cert/cert.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/governance/replacement.h"

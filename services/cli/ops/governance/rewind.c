@@ -4,7 +4,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/health/verdict.h"
-#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/ask.h"
 #include "services/cli/ops/governance/board_client.h"
 #include "services/cli/ops/governance/validator_rows.h"

@@ -8,7 +8,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/rules.h"
-#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/known_members.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/governance/approved.h"

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/pure/schema/policy_capability.h"
 #include "common/platform/keys/caller_grants.h"
+#include "common/pure/schema/policy_capability.h"
 
 static bool is(const json_t *row, const char *field, const char *text)
 {

@@ -2,14 +2,13 @@
 #include "services/cli/ops/keys/key_source.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/pure/base/ssh_key.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/ssh_key.h"
 
 struct remembered {
     struct remembered *next;

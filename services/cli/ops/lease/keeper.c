@@ -1,7 +1,6 @@
 #include "services/cli/ops/lease/keeper.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <unistd.h>

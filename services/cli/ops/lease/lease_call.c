@@ -7,7 +7,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/lease/lease_text.h"
 #include "services/cli/ops/lease/recall.h"

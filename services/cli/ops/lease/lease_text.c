@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "common/platform/os/date.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/date.h"
 
 struct left {
     uint64_t n;

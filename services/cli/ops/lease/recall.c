@@ -2,16 +2,13 @@
 
 #include <stdio.h>
 
-#include "common/platform/os/clock.h"
+#include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/base/quantity.h"
 #include "common/pure/event/lease_id.h"
 #include "common/pure/event/outcome.h"
-#include "services/cli/ops/base/phrases.h"
-#include "services/cli/ops/lease/lease_text.h"
-#include "services/cli/ops/lease/recall_queued.h"
-#include "common/platform/json/json_field.h"
 #include "services/cli/ops/cluster/reading.h"
-#include "common/pure/base/quantity.h"
+#include "services/cli/ops/lease/recall_queued.h"
 
 #define RECALLED_SIZE (sizeof(LEASE_RECALL_LABEL) - 1)
 

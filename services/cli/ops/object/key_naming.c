@@ -1,6 +1,5 @@
 #include "services/cli/ops/object/key_naming.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

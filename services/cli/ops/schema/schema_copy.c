@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/cert/cert.h"
 #include "services/cli/ops/base/phrases.h"

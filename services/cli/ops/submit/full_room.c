@@ -1,10 +1,10 @@
 #include "services/cli/ops/submit/full_room.h"
 
 #include "common/pure/base/hash.h"
+#include "common/pure/base/quantity.h"
 #include "common/pure/governance/limit.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/ask.h"
-#include "common/pure/base/quantity.h"
 
 static unsigned long long number(const json_t *room, enum limit limit, const char *name)
 {

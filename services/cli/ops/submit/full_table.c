@@ -1,10 +1,8 @@
 #include "services/cli/ops/submit/full_table.h"
 
-#include <stdio.h>
-
+#include "common/pure/event/event.h"
 #include "services/cli/ops/base/phrases.h"
 #include "services/cli/ops/cluster/ask.h"
-#include "common/pure/event/event.h"
 
 uint64_t full_table_exceeded(const json_t *limits, const char *name, uint64_t share)
 {

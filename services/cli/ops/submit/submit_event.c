@@ -1,6 +1,5 @@
 #include "services/cli/ops/submit/submit_event.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
@@ -9,7 +8,6 @@
 #include "common/pure/event/event.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/event/refusal.h"
-#include "services/cli/ops/cluster/session_key.h"
 #include "services/cli/ops/submit/rejected_write.h"
 
 /* A node may refuse at once what execution would reject. That keeps the refusal's exit code. */

@@ -5,11 +5,11 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/platform/service/admin.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/cluster/ask.h"
-#include "common/platform/service/admin.h"
-#include "common/pure/base/hash.h"
 
 constexpr unsigned SUBMIT_TIMEOUT_MS = 30000;
 constexpr unsigned WINDOW_BUNDLES = 256;
