@@ -6,7 +6,7 @@
  *     apm2_bundle_new     sign events as one bundle; its bytes may be sent again
  *     apm2_client_new     a connection to one node's client port
  *     apm2_client_submit  never blocks; any number under way at once
- *     apm2_client_next    what came back: a reply at the door, then the outcome
+ *     apm2_client_next    what came back: the node's acceptance, then the outcome
  *
  * One node may lie: apm2_panel_... is the same with several, and sessions use it.
  * apm2_objects.h adds objects and the steps of registered types.

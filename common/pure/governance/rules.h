@@ -13,7 +13,7 @@
 #define RULES_PROMPT_CLEANUP 2u /* new leases free ended ones (authority/apply/lease_end.c) */
 #define RULES_QUEUES 3u         /* waiters get a lease in order (authority/apply/lease_wait.h) */
 
-/* From these rules on a recovery expires, may seat new keys, and raises all tokens (EPOCH 7). */
+/* From these rules on a recovery expires, may add new keys, and raises all tokens (EPOCH 7). */
 #define RULES_RECOVERY 3u
 
 /* From these rules on T0 can raise the limits of the state (limit.h). */

@@ -78,7 +78,7 @@ struct authority;
 #define CAPABILITIES_OF_DELEGATE_MAX 32u
 #define CAPABILITIES_DELEGATED_MAX 256u
 
-/* ---- what the door asks ---- */
+/* ---- what admission asks ---- */
 
 /* Why a bundle would certainly be rejected. The code APPLIED promises nothing. The texts are valid
  * until the next bundle is judged. */

@@ -110,7 +110,7 @@ struct types {
     /* No part of the state. */
     struct type_pool pool;
     struct definition_room room;
-    struct schema_fault fault; /* of the newest refusal at the door */
+    struct schema_fault fault; /* of the newest refusal at admission */
 };
 
 static inline struct span type_prefix(const struct type *type)
