@@ -1,10 +1,11 @@
 /* Counts the validators that have made each claim, confirms the claim when enough have, and keeps
- * the table from keys to their origins. merge.c calls it for every claim in a record. */
+ * the table from signing keys to their origins. merge.c calls it for every claim in a record. */
 #include "common/pure/observe/authors.h"
 
 #include "common/pure/observe/claim.h"
 #include "common/pure/observe/merge_rows.h"
 
+/* A key in RANGE_ORIGIN has the same form as one in RANGE_USAGE. */
 static void key_of_origin(struct entry_key *key, struct span space, struct span actor)
 {
     entry_key_usage(key, space, actor);
@@ -21,8 +22,9 @@ struct span authors_origin(const struct merge *merge, struct span space, struct 
     return row.value;
 }
 
-/* Adds `change` to the number of confirmed claims about the key. The first claim fixes the key's
- * origin, even if the ledger later forgets the key and grants to it again. */
+/* Adds `change` to the number of confirmed claims about the claim's signing key. The first
+ * confirmed claim fixes the origin. A later one can name another origin, if the ledger has
+ * forgotten the key and then granted it rights again; that only sets `has_dispute`. */
 static void count_confirmed(struct merge *merge, const struct wire_state_entry *claim_row,
                             int64_t change)
 {
@@ -31,7 +33,7 @@ static void count_confirmed(struct merge *merge, const struct wire_state_entry *
     struct wire_state_entry row;
 
     if (!claim_decode(claim_row->value, &claim))
-        return; /* the map has failed */
+        return; /* only after a storage error */
     key_of_origin(&key, claim_row->space, span_of(claim.key.b, sizeof(claim.key.b)));
     if (!merge_get(merge, &key, &row)) {
         row.value = span_of(claim.origin.b, sizeof(claim.origin.b));
@@ -64,6 +66,7 @@ void authors_review(struct merge *merge, const struct entry_key *unconfirmed)
         return;
     }
     merge_put(merge, unconfirmed, nullptr);
+    /* Move the bytes charged so far from the signing key's quota to the claim's accounts. */
     merge_charge_claim(merge, &row, false, -1);
     merge_charge_claim(merge, &row, true, 1);
     count_confirmed(merge, &row, 1);
@@ -87,6 +90,7 @@ void authors_witness(struct merge *merge, const struct wire_feed_record *record,
         merge_store(merge, &key, &row);
         merge_put(merge, &unconfirmed, &row);
     }
+    /* A confirmed claim needs no further witnesses. */
     if (!merge_get(merge, &unconfirmed, &marker))
         return;
     const uint64_t hash64 = hash64_of(record->author);

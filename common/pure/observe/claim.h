@@ -18,8 +18,8 @@
 /* Returns false for malformed bytes, for a zero key, and for accounts that are not ascending. */
 bool claim_decode(struct span bytes, struct wire_author_claim *ret_claim);
 struct span claim_encode(const struct wire_author_claim *claim, uint8_t out[CLAIM_BYTES_MAX]);
-/* Returns the number by which entries refer to the claim. Its top bit is set, unlike any
- * stamp's. */
+/* Returns the hash by which entries refer to the claim. Entries store it in a field that can also
+ * hold a stamp (entry_claim_hash64), so its top bit is set, which no stamp's is. */
 uint64_t claim_hash64(struct span bytes);
 
 static inline size_t claim_n_accounts(const struct wire_author_claim *claim)

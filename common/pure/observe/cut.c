@@ -31,6 +31,7 @@ bool anchored_next(const struct blobs *feeds, size_t *cursor, struct anchored *r
     return blobs_next(feeds, cursor, &bytes) && anchored_decode(bytes, ret_feed);
 }
 
+/* True if every feed decodes, and their ids are strictly ascending. */
 static bool are_in_order(const struct blobs *feeds)
 {
     struct hash last = {{0}};
@@ -146,7 +147,8 @@ size_t sealed_restore(const struct sealed *feed, struct span space, uint8_t out[
 
 /* ---- horizons ---- */
 
-/* The horizon moves back only if clocks that were ahead have put it into the future. */
+/* The horizon normally never moves back. If clocks that were ahead have put it into the future, it
+ * may return to about the present. */
 uint64_t horizon_lowest_ms(const struct horizon_facts *facts)
 {
     return facts->base->horizon_ms > facts->now_ms ? minus_u64(facts->now_ms, SLACK_MS)
@@ -156,6 +158,8 @@ uint64_t horizon_lowest_ms(const struct horizon_facts *facts)
 uint64_t horizon_highest_ms(const struct horizon_facts *facts, bool is_unanimous)
 {
     const uint64_t last_ms = facts->base->horizon_ms;
+    /* The cut has all of this node's records from before `complete_ms`. A later record can carry a
+     * report that is REPORT_AGE_MAX_MS older, so a unanimous horizon stays that far behind. */
     const uint64_t complete_ms =
         facts->own_omitted_ms < facts->now_ms ? facts->own_omitted_ms : facts->now_ms;
     const uint64_t next_ms = is_unanimous ? minus_u64(complete_ms, REPORT_AGE_MAX_MS + SLACK_MS)
@@ -163,7 +167,8 @@ uint64_t horizon_highest_ms(const struct horizon_facts *facts, bool is_unanimous
 
     if (last_ms > facts->now_ms)
         return facts->now_ms;
-    /* Records from before the first anchor also get the full time to arrive. */
+    /* The horizon stays until it can pass the time of the first anchor (`began_ms`), so that
+     * records from before that anchor also get the full delay to arrive. */
     return facts->base->number > 0 && next_ms > facts->base->began_ms && next_ms > last_ms
                ? next_ms
                : last_ms;

@@ -138,12 +138,15 @@ struct hash entry_slot(const struct wire_state_entry *entry)
     const enum fold_rule rule = fold_rule_of(entry->kind);
     const struct span owner[] = {entry->actor, entry->instance};
 
+    /* Last values and increases are stored under PART_WINNER, and have no slot. */
     if (rule == FOLD_LWW || entry->op == REPORT_ADD)
         return (struct hash){{0}};
+    /* All decreases share one fixed slot. No node's name is empty, so no total can have it. */
     if (entry->op == REPORT_SUBTRACT)
         return hash_bytes(span_of("", 0));
     if (rule != FOLD_COUNTER)
         return hash_bytes(entry->value);
+    /* A running total without a signing key belongs to its carrier. */
     return entry->actor.size == 0 ? hash_bytes(entry->carrier)
                                   : hash_tagged("apm2/instance/1", owner, N_ELEMENTS(owner));
 }
@@ -160,15 +163,18 @@ bool entry_beats(const struct wire_state_entry *a, const struct wire_state_entry
 {
     const enum fold_rule rule = fold_rule_of(a->kind);
 
+    /* Only counters have totals. A running total never falls, so the higher one wins at any
+     * stamp. */
     if (a->total != b->total)
         return a->total > b->total;
     if (rule == FOLD_LWW || rule == FOLD_COUNTER)
         return entry_age_cmp(a, b) > 0;
-    /* An entry with a file beats the same value without one, so that nobody can remove a file by
-     * reporting only its description. */
+    /* Sets and first values remain. With equal values, an entry with a file wins. Otherwise anybody
+     * could delete the file by putting the value (its name, size and hash) alone. */
     if (a->file.size != b->file.size && span_eq(a->value, b->value) &&
         (rule == FOLD_SET || a->anchor == b->anchor))
         return a->file.size > 0;
+    /* An anchored first value is final: the earlier anchor wins, and 0 (none) comes last. */
     if (rule == FOLD_ONCE && a->anchor != b->anchor)
         return b->anchor == 0 || (a->anchor != 0 && a->anchor < b->anchor);
     return entry_age_cmp(a, b) < 0;
@@ -188,11 +194,13 @@ uint64_t entry_charged_bytes(const struct wire_state_entry *entry)
 
 uint32_t entry_bucket(struct span key)
 {
+    /* Bit 0 of a hash64 is always set, so it is shifted out. */
     return (uint32_t)(hash64_of(key) >> 1) % ENTRY_BUCKETS;
 }
 
 struct hash entry_leaf(struct span key, struct span bytes)
 {
+    /* The key's length comes first, so that the boundary between key and entry is unambiguous. */
     const uint8_t size[] = {(uint8_t)(key.size >> 8), (uint8_t)key.size};
     const struct span parts[] = {span_of(size, sizeof(size)), key, bytes};
 

@@ -1,6 +1,6 @@
-/* The entry points of the merge. A record or a report's item becomes an entry, which `admit` checks
- * against the horizon and the clock. `apply` then checks it against removals, finds its author, and
- * passes it to register.c or sum.c. */
+/* The entry points of the merge. A node's own write or a report's item becomes an entry, which
+ * `admit` checks against the horizon and the clock. `apply` then checks it against removals, finds
+ * its author, and passes it to register.c or sum.c (under rules 4, to merge_rules_4.c). */
 #include "common/pure/observe/merge.h"
 
 #include <sodium.h>
@@ -19,13 +19,15 @@
 
 /* ---- attributing an item to its author ---- */
 
-/* True for an amount with a request id that has not been attributed yet. Until then, its `count` is
- * its index in the report plus one. */
+/* True for an amount with a request id (report.h) that has not passed attribute_to_origin yet.
+ * Until then, its `count` holds its index in the report plus one. */
 static bool is_unattributed_request(const struct wire_state_entry *entry)
 {
     return report_op_is_amount(entry->op) && entry->count > 0;
 }
 
+/* Running totals and request ids belong to an actor, and have to survive a change of its signing
+ * key. Only those entries need the key's origin. */
 static bool needs_origin(const struct merge *merge, const struct wire_state_entry *entry)
 {
     return merge->uses_rules_5 && entry_claim_hash64(entry) != 0 &&
@@ -33,8 +35,9 @@ static bool needs_origin(const struct merge *merge, const struct wire_state_entr
             (entry->op == REPORT_PUT && fold_rule_of(entry->kind) == FOLD_COUNTER));
 }
 
-/* Ties the entry to the actor and not to its current key. All repeats of a request then have the
- * same source, and all totals of an actor the same slot. */
+/* Ties the entry to the actor's origin instead of its current signing key. An amount with a request
+ * id gets a source made of origin, request id and index, so all its repeats have the same source.
+ * Any other entry gets `origin` as its `actor`, which selects the slot of a running total. */
 static void attribute_to_origin(struct wire_state_entry *entry, struct span origin)
 {
     static const struct key nobody;
@@ -46,6 +49,7 @@ static void attribute_to_origin(struct wire_state_entry *entry, struct span orig
         entry->actor = origin;
         return;
     }
+    /* A request id is even, and merge_entry_of has set its bit 0. */
     u64_list_set(request, 0, entry->writer - 1);
     entry->source = hash_tagged("apm2/addition/1", parts, N_ELEMENTS(parts));
     entry_number_source(&entry->source, entry->count - 1);
@@ -54,6 +58,7 @@ static void attribute_to_origin(struct wire_state_entry *entry, struct span orig
 
 /* ---- one put or amount ---- */
 
+/* Builds the prefix in RANGE_WAITING of all writes by the entry's signing key. */
 static void key_of_waiting(struct entry_key *key, const struct wire_state_entry *entry)
 {
     entry_key_usage(key, entry->space, entry->actor);
@@ -92,6 +97,7 @@ static bool apply(struct merge *merge, struct wire_state_entry entry,
     return true;
 }
 
+/* Stores an entry with a future stamp until merge_release_waiting applies it at `due_ms`. */
 static void hold(struct merge *merge, const struct wire_state_entry *entry, uint64_t due_ms)
 {
     UNCLEARED struct entry_key key;
@@ -121,8 +127,9 @@ static void list_as_late(struct merge *merge, const struct wire_state_entry *ent
     merge->n_late++;
 }
 
-/* Lists the entry as late, holds it until its time comes, or applies it. Returns false as `apply`
- * does. A witnessed entry is never held, because an honest witness has checked its stamp. */
+/* Puts the entry on the late list, holds it until its time comes, or applies it. Returns false if
+ * it has to wait for its origin. An entry with `witnessed_origin` is never held, because an honest
+ * validator has checked its stamp. */
 static bool admit(struct merge *merge, const struct wire_state_entry *entry,
                   const struct key *witnessed_origin)
 {
@@ -138,8 +145,8 @@ static bool admit(struct merge *merge, const struct wire_state_entry *entry,
     return true;
 }
 
-/* The file is stored with a temporary reference first. It stays afterwards only if the entry was
- * stored too, and has added its own reference. */
+/* Files are reference-counted. This function holds a reference during `admit`, so the file stays
+ * afterwards only if the entry was stored and has added a reference of its own. */
 static void admit_with_file(struct merge *merge, struct wire_state_entry entry, struct span file,
                             const struct key *witnessed_origin)
 {
@@ -176,6 +183,7 @@ static void prefetch(struct merge *merge, const struct wire_state_entry *entry)
     }
 }
 
+/* Returns the number in a counter's value, and 0 for other kinds. */
 static uint64_t total_of(struct span kind, struct span value)
 {
     struct reader reader = reader_of(value);
@@ -185,15 +193,16 @@ static uint64_t total_of(struct span kind, struct span value)
 
 /* ---- nodes' records ---- */
 
-/* In a joint namespace, a write without a key may only go below node/ID/ of its own node. */
+/* True for a forbidden write: in a joint namespace, a write without a signing key may use only ids
+ * that begin with node/NAME/, where NAME is its carrier. */
 static bool is_outside_node_prefix(const struct merge *merge, const struct wire_state_entry *entry)
 {
     return entry->actor.size == 0 && space_set_has(&merge->joint, entry->space) &&
            !joint_id_is_of_node(entry->id, entry->carrier);
 }
 
-/* A refused notice is not listed, because notices are read from the feeds and not from the
- * state. */
+/* Puts a forbidden write on the late list. Governance notices are exempt: their readers take them
+ * from the feeds and not from the state, so they are not lost. */
 static void refuse(struct merge *merge, const struct wire_state_entry *entry)
 {
     if (!notice_is_kind(entry->kind))
@@ -204,6 +213,7 @@ static struct wire_state_entry entry_of_record(const struct wire_feed_record *re
                                                const struct hash *id)
 {
     const enum fold_rule rule = fold_rule_of(record->kind);
+    /* A record states a place if the one that it replaces was stamped by a clock that was ahead. */
     const bool has_place =
         (rule == FOLD_LWW || rule == FOLD_COUNTER) && record->place > record->hlc;
 
@@ -223,6 +233,8 @@ static struct wire_state_entry entry_of_record(const struct wire_feed_record *re
     };
 }
 
+/* Counts a record whose schema is unknown, or whose value does not fit its kind, in the object's
+ * row of PART_UNUSABLE. */
 static void count_unusable(struct merge *merge, struct wire_state_entry entry)
 {
     UNCLEARED struct entry_key key;
@@ -275,6 +287,7 @@ struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
         .actor =
             span_of(report->actor.b, key_is_zero(&report->actor) ? 0 : sizeof(report->actor.b)),
         .instance = report->instance,
+        /* Never 0, because 0 marks a node's own write. */
         .writer = report->writer | 1,
         .total = total_of(item->kind, item->value),
         .file_size = item->file.size,
@@ -282,15 +295,17 @@ struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
     };
 }
 
+/* A copy of a report, and what the merge has derived from its claim. */
 struct copy {
     struct report_copy is;
     uint64_t hash64; /* of its claim; 0: it has none, and only its carrier pays */
     const struct key *witnessed_origin; /* see `apply` */
-    struct wire_author_claim decoded;
-    uint8_t implied[CLAIM_BYTES_MAX];
+    struct wire_author_claim decoded;   /* `witnessed_origin` points into it */
+    uint8_t implied[CLAIM_BYTES_MAX];   /* holds the claim that find_claim makes up, if any */
 };
 
-/* A report without a claim was accepted under rules 4, when every key was its own origin. */
+/* Sets the copy's claim and its hash64. A signed report without a claim was accepted under rules 4,
+ * so it gets the claim that those rules imply: the signing key is its own origin. */
 static void find_claim(const struct merge *merge, struct copy *copy)
 {
     const struct key *key = &copy->is.carried->report.actor;
@@ -313,11 +328,12 @@ static struct wire_state_entry entry_of_item(const struct merge *merge, const st
     entry.carrier = copy->is.record->author;
     entry.carried = copy->is.record->hlc;
     entry.stamp = report->stamp + index;
+    /* For a report, `place` holds the claim's hash64 (see entry_claim_hash64). */
     entry.place = copy->hash64 != 0 ? copy->hash64 : entry.stamp;
     entry.source = copy->is.carried->id;
     entry_number_source(&entry.source, index);
     if (report_op_is_amount(item->op) && report_has_request_id(report))
-        entry.count = index + 1;
+        entry.count = index + 1; /* see is_unattributed_request */
     if (!merge->uses_rules_5)
         attribute_to_origin(&entry, entry.actor);
     if (item->op == REPORT_PUT && fold_rule_of(item->kind) == FOLD_LWW)
@@ -325,8 +341,8 @@ static struct wire_state_entry entry_of_item(const struct merge *merge, const st
     return entry;
 }
 
-/* Returns false if the item has to be tried again in a later slice. A removal is never held for a
- * future stamp, because an honest witness has checked that. */
+/* Returns false if the item has to be tried again in a later slice. A removal with a future stamp
+ * is not held: it takes effect only with f + 1 witnesses, and an honest one checks the stamp. */
 static bool merge_item(struct merge *merge, const struct copy *copy,
                        const struct wire_reported *item, struct merge_progress *progress)
 {
@@ -348,6 +364,7 @@ static bool merge_item(struct merge *merge, const struct copy *copy,
     }
     if (verdict->skips_writes)
         return true;
+    /* If a client has signed the report twice, both versions get the same sources (witness.c). */
     if (copy->witnessed_origin != nullptr && report_op_is_amount(item->op)) {
         entry.source = verdict->amounts_id;
         entry_number_source(&entry.source, progress->index);
@@ -374,7 +391,8 @@ static bool merge_items(struct merge *merge, const struct copy *copy,
     return progress->index == report->items.n;
 }
 
-/* The verdict on a copy is reached in its first slice, and holds for all later ones. */
+/* Returns false if the copy needs another slice. witness_take decides the copy's effect in the
+ * first slice, and `progress` keeps that verdict for the later ones. */
 static bool merge_copy(struct merge *merge, struct copy *copy, struct merge_progress *progress)
 {
     const struct carried *carried = copy->is.carried;
@@ -409,6 +427,7 @@ bool merge_report(struct merge *merge, const struct wire_feed_record *record,
     find_claim(merge, &copy);
     if (copy.hash64 != 0)
         authors_witness(merge, record, copy.is.claim);
+    /* A record without a report can endorse several claims. */
     for (size_t cursor = 0; copy.hash64 == 0 && blobs_next(&carried->claims, &cursor, &claim);) {
         authors_witness(merge, record, claim);
         merge->budget--;
@@ -450,14 +469,15 @@ void merge_prefetch_report(struct merge *merge, const struct wire_feed_record *r
 
 /* ---- entries that have waited ---- */
 
-/* Reviews one waiting row. If the following rows have to wait too, it advances the key past them.
- * Returns false if an unfinished removal is in the way. */
+/* Handles one waiting row. If the row must go on waiting, so must the later held rows, or the other
+ * rows of the same signing key; `key` is then advanced past them. Returns false if an unfinished
+ * removal blocks the row. */
 static bool release_row(struct merge *merge, struct entry_key *key)
 {
     struct wire_state_entry entry;
 
     if (!merge_get(merge, key, &entry))
-        return true; /* the map has failed */
+        return true; /* only after a storage error */
     merge_spend_budget(merge, &entry);
     if (key->bytes[0] == RANGE_PENDING) {
         pending_review(merge, key, entry);
@@ -467,6 +487,7 @@ static bool release_row(struct merge *merge, struct entry_key *key)
         authors_review(merge, key);
         return true;
     }
+    /* Meaningful only in RANGE_HELD, whose keys begin with the due time. */
     const uint64_t due_ms = u64_list_get(span_of(key->bytes + 1, sizeof(uint64_t)), 0);
     if (key->bytes[0] == RANGE_HELD && due_ms > merge->now_ms) {
         merge_note_due(merge, due_ms);
@@ -486,6 +507,7 @@ static bool release_row(struct merge *merge, struct entry_key *key)
     return true;
 }
 
+/* The ranges are visited in the order PENDING, UNCONFIRMED, HELD, WAITING. */
 static enum entry_range range_after(uint8_t range)
 {
     if (range == RANGE_PENDING)
@@ -532,6 +554,7 @@ bool merge_has_carried_removal(struct entry_map map, const struct wire_state_ent
 
 uint64_t merge_due_stamp(bool uses_rules_5, struct span key, const struct wire_state_entry *entry)
 {
+    /* This hides listed copies from a search with PENDING_UNLISTED_STAMP. */
     if (key.data[0] == RANGE_PENDING && pending_is_listed(entry))
         return UINT64_MAX;
     if (key.data[0] != RANGE_VALUE)
@@ -541,6 +564,9 @@ uint64_t merge_due_stamp(bool uses_rules_5, struct span key, const struct wire_s
     return report_op_is_amount(entry->op) ? sum_due_stamp(entry) : entry->stamp;
 }
 
+/* The ranges in `searched_whole` are searched by their first byte, and RANGE_PENDING also by
+ * carrier. Values and kept rows are searched by a removal's possible targets: the id, the object,
+ * and the object with part and slot. */
 size_t merge_prefixes(struct span key, size_t ret_sizes[3])
 {
     static const uint8_t searched_whole[] = {RANGE_UNCONFIRMED, RANGE_HELD, RANGE_SURVIVOR,

@@ -7,6 +7,7 @@
 
 /* The budget that a file costs, because it is a row of its own that has to be read separately. */
 constexpr int FILE_WORK = 16;
+/* merge_list_lost omits values that are longer than this. */
 constexpr unsigned LOST_VALUE_BYTES_MAX = 256;
 
 bool merge_get(const struct merge *merge, const struct entry_key *key,
@@ -50,7 +51,7 @@ void merge_charge_claim(const struct merge *merge, const struct wire_state_entry
     struct wire_author_claim claim;
 
     if (!claim_decode(claim_row->value, &claim))
-        return; /* the map has failed */
+        return; /* only after a storage error */
     if (!is_confirmed || claim_n_accounts(&claim) == 0) {
         entry_key_usage(&key, claim_row->space, span_of(claim.key.b, sizeof(claim.key.b)));
         merge_count(merge, &key, quota_bytes, 0);
@@ -62,6 +63,7 @@ void merge_charge_claim(const struct merge *merge, const struct wire_state_entry
     }
 }
 
+/* Adds the charge to its claim's row, and then to whoever pays for that claim. */
 static void write_claim_charge(const struct merge *merge, const struct unwritten_charge *charge)
 {
     struct wire_state_entry row, marker;
@@ -73,6 +75,7 @@ static void write_claim_charge(const struct merge *merge, const struct unwritten
     row.total += (uint64_t)charge->quota_bytes;
     row.count += (uint64_t)charge->other_bytes;
     merge_put(merge, &key, &row);
+    /* Pass on only the change. The claim is confirmed if it has no row in RANGE_UNCONFIRMED. */
     key.bytes[0] = RANGE_UNCONFIRMED;
     row.total = (uint64_t)charge->quota_bytes;
     row.count = (uint64_t)charge->other_bytes;
@@ -89,6 +92,7 @@ void merge_write_charges(struct merge *merge)
         merge_count(merge, &key, charge->quota_bytes + charge->other_bytes, charge->n_late);
         entry_key_usage(&key, span_of(charge->space, charge->space_size),
                         span_of(charge->actor, charge->actor_size));
+        /* The bytes of an entry with a claim are charged through the claim instead. */
         if (charge->actor_size > 0)
             merge_count(merge, &key, charge->claim == 0 ? charge->quota_bytes : 0, charge->n_late);
         if (charge->claim != 0 && (charge->quota_bytes != 0 || charge->other_bytes != 0))
@@ -96,20 +100,21 @@ void merge_write_charges(struct merge *merge)
     }
 }
 
-static size_t copy(uint8_t *out, struct span bytes)
+static size_t copy_bytes(uint8_t *out, struct span bytes)
 {
     if (bytes.size > 0)
         memcpy(out, bytes.data, bytes.size);
     return bytes.size;
 }
 
-/* Returns the unwritten charge for the entry's payer, and adds one if there is none. A sum with
- * several authors shows none, but the author of its newest amount pays for it. */
+/* Returns the unwritten charge for the entry's payer, and adds one if there is none. */
 static struct unwritten_charge *find_charge(struct merge *merge,
                                             const struct wire_state_entry *entry)
 {
     struct wire_sum_state payer = {.actor = entry->actor, .carrier = entry->carrier};
 
+    /* Only a sum can lack a carrier (sum.h). Its `seen` names the author of its newest amount, who
+     * pays for it. */
     if (entry->carrier.size == 0)
         (void)wire_decode_as(WIRE_sum_state, entry->seen, &payer);
     for (uint32_t i = 0; i < merge->n_charges; i++) {
@@ -124,14 +129,14 @@ static struct unwritten_charge *find_charge(struct merge *merge,
         merge_write_charges(merge);
     struct unwritten_charge *charge = &merge->charges[merge->n_charges++];
     *charge = (struct unwritten_charge){.claim = entry_claim_hash64(entry)};
-    charge->space_size = copy(charge->space, entry->space);
-    charge->carrier_size = copy(charge->carrier, payer.carrier);
-    charge->actor_size = copy(charge->actor, payer.actor);
+    charge->space_size = copy_bytes(charge->space, entry->space);
+    charge->carrier_size = copy_bytes(charge->carrier, payer.carrier);
+    charge->actor_size = copy_bytes(charge->actor, payer.actor);
     return charge;
 }
 
-/* A quota counts only the entries that a removal would free. Under rules 4 those are only
- * values. */
+/* Charges the entry, or refunds it if `sign` is -1. Quotas count only what a removal would free:
+ * values, and kept rows with a claim, which exist only under rules 5. */
 static void charge_entry(struct merge *merge, uint8_t range, const struct wire_state_entry *entry,
                          int64_t sign)
 {
@@ -158,7 +163,8 @@ static void refer_to_file(const struct merge *merge, struct span digest, int64_t
     merge_count(merge, &key, 0, change);
 }
 
-/* Only proofs need the sizes, so the live state does not keep them. */
+/* Only proofs need the sizes, to show that a set or counter is complete. The live state therefore
+ * does not keep them. */
 bool merge_size_key(const struct merge *merge, struct span key,
                     const struct wire_state_entry *entry, struct entry_key *ret_key)
 {
@@ -214,6 +220,8 @@ void merge_list_late(struct merge *merge, struct wire_state_entry entry)
 {
     UNCLEARED struct entry_key key;
 
+    /* In the late list, `carried` is the time of listing, from which the entry's expiry is
+     * counted. */
     entry.carried = feed_hlc(merge->now_ms, 0);
     entry_key_source(&key, RANGE_LATE, &entry);
     merge_store(merge, &key, &entry);

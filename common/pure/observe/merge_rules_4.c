@@ -16,6 +16,8 @@ static void keep_runner_up(struct merge *merge, struct entry_key key, struct wir
         merge_store(merge, &key, &loser);
 }
 
+/* Stores the better of `entry` and the row at `key`. The loser becomes a defect or a runner-up, or
+ * is forgotten. */
 /* NOLINTNEXTLINE(misc-no-recursion): a defect competes once more, with equal values only */
 static void compete(struct merge *merge, const struct entry_key *key,
                     const struct wire_state_entry *entry)
@@ -44,6 +46,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
     } else if (loser.stamp > winner.stamp) {
         keep_runner_up(merge, *key, loser);
     }
+    /* The row changes if it has a new winner, or if its `count` has grown. */
     if (wins || entry->count > 0)
         merge_replace(merge, key, &winner, &old);
 }
@@ -56,6 +59,7 @@ static void add_to_sum(struct merge *merge, const struct wire_state_entry *entry
 
     entry_key_value(&key, entry);
     const bool had = merge_get(merge, &key, &old);
+    /* With equal totals, entry_beats compares only the ages. */
     sum.total = old.total;
     if (had && entry_beats(&old, &sum))
         sum = old;
@@ -64,6 +68,7 @@ static void add_to_sum(struct merge *merge, const struct wire_state_entry *entry
     merge_store(merge, &key, &sum);
 }
 
+/* Adds an amount to its sum, unless its source has been counted already. */
 static void add(struct merge *merge, const struct wire_state_entry *entry)
 {
     UNCLEARED struct entry_key key;
@@ -112,9 +117,15 @@ static void compete_again(struct merge *merge, const struct wire_state_entry *en
     merge->displaced = displaced;
 }
 
-/* A sum is dropped, and rebuilt from the additions that survive. Those that have expired are older
- * than any removal that still counts. A surviving defect or runner-up may have lost only to a value
- * that is now removed, so it is set aside and competes again in the last pass. */
+/* The three passes of a sweep do the following:
+ *
+ * RANGE_VALUE: every visited row is dropped, including sums. A defect or runner-up that is newer
+ * than the removal is first copied to RANGE_SURVIVOR, because the value that beat it may be gone.
+ *
+ * RANGE_KEPT: additions that are newer than the removal rebuild the sum, and the others are
+ * dropped. Expired additions are not needed, because they are older than any removal that counts.
+ *
+ * RANGE_SURVIVOR: the rows that were set aside compete again. */
 void merge_rules_4_sweep(struct merge *merge, const struct sweep *sweep, struct span key,
                          const struct wire_state_entry *entry)
 {

@@ -11,14 +11,16 @@
 
 struct upkeep {
     struct merge *merge;
-    uint64_t horizon_ms;
+    uint64_t horizon_ms; /* the new horizon; used only for expiry */
 };
 
+/* True for the row of an amount that is part of its counter's sum, unlike a repeat (sum.h). */
 static bool is_counted_amount(const struct merge *merge, struct span key)
 {
     return merge->uses_rules_5 && key.data[0] == RANGE_KEPT && sum_is_counted(key);
 }
 
+/* Prefetches the other row that a visit may update: the amount's sum, or the object's size. */
 static void prefetch_row(void *context, struct span key, const struct wire_state_entry *entry)
 {
     const struct merge *merge = ((const struct upkeep *)context)->merge;
@@ -42,6 +44,8 @@ static void walk(struct upkeep *upkeep, enum entry_range range, entry_visit *vis
 
 /* ---- the horizon ---- */
 
+/* A late entry expires a fixed time after it was listed, an amount after its newest repeat, and any
+ * other row after its stamp. Adding 1 gives the first millisecond after that time. */
 uint64_t merge_expiry_ms(struct span key, const struct wire_state_entry *entry)
 {
     return 1 + (key.data[0] == RANGE_LATE
@@ -55,6 +59,7 @@ static void expire_row(void *context, struct span key, const struct wire_state_e
     const struct upkeep *upkeep = context;
     struct merge *merge = upkeep->merge;
 
+    /* The late list expires by the clock, and all other rows by the horizon. */
     if (merge_expiry_ms(key, entry) >
         (key.data[0] == RANGE_LATE ? merge->now_ms : upkeep->horizon_ms))
         return;
@@ -62,10 +67,12 @@ static void expire_row(void *context, struct span key, const struct wire_state_e
         authors_forget(merge, key, entry);
         return;
     }
+    /* The origin of this write's signing key was never confirmed, so the write is lost. */
     if (key.data[0] == RANGE_WAITING) {
         merge_list_late(merge, *entry);
         merge->n_late++;
     }
+    /* The amount loses its own row, and stays in the sum as part of the `settled` total. */
     if (is_counted_amount(merge, key))
         sum_change(merge, entry, SUM_SETTLED);
     merge_drop(merge, key, entry);
@@ -79,7 +86,9 @@ static void expire_report(void *context, struct span key, const struct wire_stat
         merge_drop(upkeep->merge, key, row);
 }
 
-/* Even if the horizon is very short, a copy stays until it has been listed as late. */
+/* Drops an unconfirmed copy (pending.h) that is behind the horizon, but only after its items are on
+ * the late list, so that the loss is visible. If the copy was stored only after the horizon's time,
+ * it may have had too little time to find witnesses, which `has_cut_short` reports. */
 static void expire_pending(void *context, struct span key, const struct wire_state_entry *row)
 {
     const struct upkeep *upkeep = context;
@@ -107,8 +116,10 @@ void merge_expire(struct merge *merge, uint64_t horizon_ms)
 
 /* ---- converting from rules 4 to rules 5 ---- */
 
-/* A loser of rules 4 is set aside in RANGE_SURVIVOR, because a visit may not change other rows of
- * its own range. */
+/* Converts one row of RANGE_VALUE. Rules 4 also keep losing puts in this range (merge_rules_4.h);
+ * apart from sums, merge_rules_4_is_always_due selects exactly those. They have to compete again,
+ * but a walk may not change other rows of its own range. So they are parked in RANGE_SURVIVOR until
+ * convert_loser takes them. */
 static void convert_value(void *context, struct span key, const struct wire_state_entry *entry)
 {
     struct merge *merge = ((const struct upkeep *)context)->merge;
@@ -126,13 +137,17 @@ static void convert_value(void *context, struct span key, const struct wire_stat
     }
 }
 
+/* sum_convert has treated the whole sum as settled. This moves an addition that still has its own
+ * row back out of the settled part, so that a removal can subtract it. */
 static void convert_addition(void *context, struct span, const struct wire_state_entry *entry)
 {
     sum_change(((const struct upkeep *)context)->merge, entry, SUM_UNSETTLED);
 }
 
-/* Rules 4 ranked equal values of once: by their files, so a loser may be older than the final
- * value. It therefore gets the current anchor, with which it cannot displace that value. */
+/* Lets a parked loser compete under rules 5. A first value (once:) must not change in the process,
+ * but it could: rules 4 let a put with a file beat an earlier put of the same value, whereas rules
+ * 5 rank by anchor and then by age. The loser is therefore given the number of the anchor being
+ * computed, which ranks it after the winner. */
 static void convert_loser(void *context, struct span key, const struct wire_state_entry *entry)
 {
     struct merge *merge = ((const struct upkeep *)context)->merge;
@@ -161,6 +176,7 @@ void merge_convert(struct merge *merge)
     walk(&upkeep, RANGE_VALUE, convert_value);
     walk(&upkeep, RANGE_KEPT, convert_addition);
     walk(&upkeep, RANGE_SURVIVOR, convert_loser);
+    /* The row's existence marks the conversion. Its `total` is the version of the rules. */
     merge_put(merge, &rules_key, &(struct wire_state_entry){.total = 5});
 }
 
@@ -191,8 +207,8 @@ void merge_add_founded_joint(struct merge *merge, const struct space_set *founde
         store_joint(merge);
 }
 
-/* A held write would take effect after the namespace has become joint, but no f + 1 validators have
- * checked its right. */
+/* Refuses a held write in a namespace that has become joint, because f + 1 validators have not
+ * checked its author's permission. A node's write to its own ids needs no such check, and stays. */
 static void refuse_held(void *context, struct span key, const struct wire_state_entry *entry)
 {
     struct merge *merge = ((const struct upkeep *)context)->merge;

@@ -1,12 +1,13 @@
-/* Stores the copies that wait for witnesses, lists them as late when they are overdue, and removes
- * them when their report counts. pending.h describes the states. */
+/* Stores the copies that wait for witnesses, puts them on the late list when they are overdue, and
+ * drops them when their report is confirmed. pending.h describes the states. */
 #include "common/pure/observe/pending.h"
 
 #include "common/pure/base/hash.h"
 #include "common/pure/observe/merge.h"
 #include "common/pure/observe/merge_rows.h"
 
-/* The live state looks for overdue copies at most once in this time. */
+/* The next review is scheduled this long after a copy becomes overdue, so that one review handles
+ * many copies. */
 constexpr unsigned REVIEW_GAP_MS = 1000;
 /* Once a carrier has this many late entries, only the first item of each copy is listed. Otherwise
  * each record of a lying node could add a thousand rows to the next anchor. */
@@ -26,7 +27,8 @@ static void key_of_copy(struct entry_key *key, uint64_t carrier_hash64,
     entry_key_add(key, hash_span(&carried->id));
 }
 
-/* The id and the signature determine the report's bytes, so those need not be hashed again. */
+/* Returns the hash under which the report is stored as a file. The id and the signature determine
+ * the report's bytes, so those need not be hashed again. */
 static struct hash digest_of(const struct carried *carried)
 {
     const struct span parts[] = {hash_span(&carried->id),
@@ -56,8 +58,9 @@ void pending_prefetch(const struct merge *merge, const struct report_copy *copy)
     merge_expect(merge, &key);
 }
 
-/* An anchor reviews its copies after all its records, so it counts from the stamp. A live state may
- * not have read the other copies of an old report yet, so it counts from the copy's arrival. */
+/* Returns when the copy becomes overdue. For an anchor, all copies are merged before any is
+ * reviewed, so the wait starts at the report's stamp. The live state may not have received the
+ * other copies of an old report yet, so there the wait starts when this copy was stored. */
 static uint64_t overdue_ms(const struct merge *merge, const struct wire_state_entry *row)
 {
     return PENDING_OVERDUE_MS +
@@ -84,6 +87,8 @@ void pending_keep(struct merge *merge, const struct report_copy *copy)
                                     .file = hash_span(&digest),
                                     .file_size = carried->bytes.size,
                                     .value = copy->claim};
+    /* Store the report as a file, store the row that refers to it, and release the temporary
+     * reference. */
     merge_pin_file(merge, row.file, carried->bytes, &file_key);
     merge_replace(merge, &key, &row, nullptr);
     merge_count(merge, &file_key, 0, -1);
@@ -92,12 +97,13 @@ void pending_keep(struct merge *merge, const struct report_copy *copy)
     merge_note_due(merge, overdue_ms(merge, &row));
 }
 
-/* ---- the list of late writes ---- */
+/* ---- the late list ---- */
 
 enum listing_step { LISTING_PREFETCH, LISTING_ADD, LISTING_ADD_FIRST, LISTING_DROP };
 
-/* Adds the report's items to the list of late writes, drops them, or prefetches their keys. The
- * entries name no claim, so they count against no account. */
+/* Does `step` for each item of the report: it prefetches the item's key in the late list, adds the
+ * item, or drops it. LISTING_ADD_FIRST adds only the first item. The entries name no claim, so they
+ * are charged to no account. */
 static void change_list(struct merge *merge, const struct wire_state_entry *row,
                         const struct wire_signed_report *report, enum listing_step step)
 {
@@ -150,7 +156,7 @@ static bool has_room_in_list(struct merge *merge, struct span carrier)
     merge_write_charges(merge);
     entry_key_usage(&key, carrier, span_of(nullptr, 0));
     (void)merge_get(merge, &key, &usage);
-    return usage.count < LISTED_ITEMS_MAX;
+    return usage.count < LISTED_ITEMS_MAX; /* `count` is the carrier's late entries */
 }
 
 void pending_review(struct merge *merge, const struct entry_key *key, struct wire_state_entry row)
@@ -162,7 +168,7 @@ void pending_review(struct merge *merge, const struct entry_key *key, struct wir
         return;
     }
     if (wire_decode_as(WIRE_signed_report, pending_report(merge, &row), &report) != WIRE_OK)
-        return; /* the map has failed */
+        return; /* only after a storage error */
     if (has_room_in_list(merge, row.carrier)) {
         change_list(merge, &row, &report, LISTING_PREFETCH);
         change_list(merge, &row, &report, LISTING_ADD);
@@ -170,14 +176,14 @@ void pending_review(struct merge *merge, const struct entry_key *key, struct wir
         change_list(merge, &row, &report, LISTING_ADD_FIRST);
     }
     merge->n_late += report.items.n;
-    row.count = 1;
+    row.count = 1; /* now listed */
     merge_put(merge, key, &row);
 }
 
 /* ---- this node's own copies ---- */
 
-/* Merges one stored copy. Returns false if a removal is changing one of its ids, so that it has to
- * be tried again. */
+/* Merges one stored copy into the live state, by rebuilding the record that carried it. Returns
+ * false if an unfinished removal blocks one of its ids, so that it has to be tried again. */
 static bool show(struct merge *merge, const struct entry_key *key)
 {
     struct merge_progress progress = {.index = 0};
@@ -194,6 +200,7 @@ static bool show(struct merge *merge, const struct entry_key *key)
     if (feed_hlc_ms(row.stamp) < merge->horizon_ms ||
         report_summarise(carried.bytes, &carried.report, &carried.summary) != nullptr)
         return true;
+    /* Lift the budget so that the report is not split, and subtract the work afterwards. */
     const int64_t budget = merge->budget;
     merge->budget = INT32_MAX;
     merge_prefetch_report(merge, &record, &carried, &progress);

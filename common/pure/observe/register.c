@@ -4,7 +4,9 @@
 
 #include "common/pure/observe/merge_rows.h"
 
-/* A put's rank, encoded so that the put that wins is the lower one by memcmp. */
+/* A put's rank, encoded so that the winner is the lower one by memcmp. It consists of three
+ * big-endian numbers and a hash: a priority that depends on the kind, the place, the stamp and the
+ * source. */
 struct rank_bytes {
     uint8_t b[3 * sizeof(uint64_t) + sizeof(struct hash)];
 };
@@ -22,10 +24,11 @@ static struct rank_bytes rank_of(struct span key, const struct wire_state_entry 
         for (size_t i = 0; i < sizeof(rank.b); i++)
             rank.b[i] = (uint8_t)~rank.b[i]; /* the highest total and the latest stamp win */
     } else if (entry_key_part(key) == PART_WINNER) {
+        /* A first value is final once it is anchored, so the earliest anchor wins. */
         u64_list_set(rank.b, 0, entry->anchor != 0 ? entry->anchor : UINT64_MAX);
     } else {
-        /* An entry with a file beats the same value without one, so that nobody can remove a file
-         * by reporting only its description. */
+        /* All puts in this slot have the same value. One with a file wins. Otherwise anybody could
+         * delete the file by putting the value (its name, size and hash) alone. */
         u64_list_set(rank.b, 0, entry->file_size == 0);
     }
     return rank;
@@ -49,8 +52,8 @@ void register_runner_up_key(struct entry_key *key, struct span register_key,
     entry_key_add(key, span_of(rank.b, sizeof(rank.b)));
 }
 
-/* The winner remembers the newest stamp, because a clean-up by age has to know that a member was
- * put again, even after the horizon. */
+/* The winner stores the newest stamp in `seen`, where it outlasts the runners-up. A clean-up by age
+ * needs it to know that a set's member was put again recently. */
 void register_store(struct merge *merge, const struct entry_key *key,
                     struct wire_state_entry winner, uint64_t newest_stamp,
                     const struct wire_state_entry *old)
@@ -89,6 +92,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
         register_runner_up_key(&other, at, &loser);
         merge_store(merge, &other, &loser);
     }
+    /* A losing first value stays visible to readers, in the slot for its value. */
     if (rule == FOLD_ONCE && entry_key_part(at) == PART_WINNER) {
         const struct hash slot = entry_slot(&loser);
         entry_key_object(&other, RANGE_VALUE, &loser);
@@ -96,6 +100,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
         entry_key_add(&other, hash_span(&slot));
         compete(merge, &other, &loser);
     }
+    /* The row changes if it has a new winner, a higher `count`, or a newer stamp to remember. */
     if (wins || entry->count > 0 || entry->stamp > entry_newest_stamp(&old))
         register_store(merge, key, winner, entry_newest_stamp(&loser), &old);
 }

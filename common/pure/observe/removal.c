@@ -7,6 +7,9 @@
 #include "common/pure/observe/sum.h"
 #include "common/pure/observe/register.h"
 
+/* A tombstone's `value` is a list of witnesses. Each is two big-endian numbers: a validator's
+ * hash64, and the highest stamp of a removal that it has carried. The list has room for the
+ * validators of the last anchor and the current ones. */
 constexpr unsigned WITNESS_BYTES = 16;
 #define WITNESSES_MAX (2u * VALIDATORS_MAX)
 
@@ -17,14 +20,14 @@ static uint64_t removed_up_to(const struct wire_state_entry *tombstone)
     return tombstone->total;
 }
 
-/* The tombstones that can cover an entry are prefixes of one key: its id, its kind and its member.
- * This builds the key, lists the prefixes' sizes, and returns their number. For a removal, the
- * whole key is its target. */
+/* Up to three tombstones can cover an entry: those of its id, of its object, and of its member of a
+ * set. Their keys are prefixes of one another. This function builds the longest key, writes the
+ * length of each, and returns their number. For a removal, the longest key is its own tombstone. */
 static size_t find_tombstones(const struct wire_state_entry *entry, struct entry_key *ret_key,
                               size_t ret_sizes[3])
 {
     entry_key_object(ret_key, RANGE_TOMBSTONE, entry);
-    ret_sizes[0] = 1 + entry->space.size + 1 + entry->id.size + 1;
+    ret_sizes[0] = 1 + entry->space.size + 1 + entry->id.size + 1; /* range, and two names */
     ret_sizes[1] = ret_key->size;
     if (entry->kind.size == 0)
         return 1;
@@ -36,8 +39,8 @@ static size_t find_tombstones(const struct wire_state_entry *entry, struct entry
     return 3;
 }
 
-/* Returns the tombstone's list of witnesses with this one added or updated. The list has a pair for
- * each validator: its hash64, and the highest stamp of a removal that it has carried. */
+/* Writes the list of witnesses to `out`, with this validator first, and returns it. A validator
+ * that was already listed keeps the higher of its two stamps. */
 static struct span add_witness(struct span old, uint64_t hash64, uint64_t stamp, uint8_t *out)
 {
     size_t n = 1;
@@ -53,7 +56,8 @@ static struct span add_witness(struct span old, uint64_t hash64, uint64_t stamp,
     return span_of(out, n * WITNESS_BYTES);
 }
 
-/* Returns the highest stamp that f + 1 witnesses have reached, or 0. */
+/* Returns the highest stamp such that f + 1 witnesses have carried a removal with that stamp or a
+ * later one. Returns 0 if there are too few witnesses. */
 static uint64_t witnessed_stamp(const struct merge *merge, struct span witnesses)
 {
     uint64_t highest = 0;
@@ -70,7 +74,7 @@ static uint64_t witnessed_stamp(const struct merge *merge, struct span witnesses
 }
 
 /* A write that was accepted after the removal, but stamped before it, would vanish unnoticed. So it
- * is listed as late, unless the same writer has made both. */
+ * goes on the late list, unless the same client process has sent both. */
 static void list_if_lost(struct merge *merge, struct wire_state_entry entry,
                          const struct wire_state_entry *removal)
 {
@@ -114,8 +118,9 @@ bool removal_was_carried_by(const struct merge *merge, const struct wire_state_e
     return false;
 }
 
-/* A tombstone's `writer` is that of the removal in force, or of the latest removal while none
- * is. */
+/* A tombstone has only one `writer`: that of the removal in force, or of the last merged removal
+ * while none is in force. The writer of a noted removal above the one in force is thus unknown, and
+ * such a removal is never ignored. */
 uint64_t removal_known_stamp(const struct merge *merge, const struct wire_state_entry *entry,
                              uint64_t hash64)
 {
@@ -157,7 +162,9 @@ void removal_prefetch(const struct merge *merge, const struct wire_state_entry *
 
 /* ---- the sweep ---- */
 
-/* Finds the next key below the sweep's target, in the same range as `key`. */
+/* Advances `key` to the next key of its range that belongs to the sweep's target, and that a
+ * removal with this stamp has to visit. UINT64_MAX finds every key. The map can search
+ * RANGE_SURVIVOR only as a whole, so the prefix is checked here. */
 static enum entry_search search(const struct merge *merge, const struct sweep *sweep,
                                 uint64_t stamp, struct entry_key *key)
 {
@@ -224,7 +231,7 @@ static bool remove_amount(struct merge *merge, const struct sweep *sweep,
     return true;
 }
 
-/* Returns false if the row has to be tried again. */
+/* Applies the removal to one row. Returns false if the row has to be tried again. */
 static bool sweep_row(struct merge *merge, const struct wire_state_entry *removal,
                       const struct sweep *sweep, const struct entry_key *key)
 {
@@ -232,7 +239,7 @@ static bool sweep_row(struct merge *merge, const struct wire_state_entry *remova
     struct wire_state_entry entry;
 
     if (!merge_get(merge, key, &entry))
-        return true; /* the map has failed */
+        return true; /* only after a storage error */
     merge_spend_budget(merge, &entry);
     if (!merge->uses_rules_5) {
         merge_rules_4_sweep(merge, sweep, at, &entry);
@@ -242,6 +249,7 @@ static bool sweep_row(struct merge *merge, const struct wire_state_entry *remova
             return remove_amount(merge, sweep, key, &entry);
         merge_drop(merge, at, &entry);
     } else if (entry.stamp > sweep->up_to) {
+        /* The search finds a row that is newer than the removal only if that row is a sum. */
         sum_remove_settled(merge, &entry, sweep->up_to);
     } else if (report_op_is_amount(entry.op) || entry_key_part(at) == PART_UNUSABLE) {
         merge_drop(merge, at, &entry);
@@ -252,9 +260,11 @@ static bool sweep_row(struct merge *merge, const struct wire_state_entry *remova
     return true;
 }
 
+/* Sweeps the target's rows in one range. Returns false if that needs another slice. */
 static bool run_pass(struct merge *merge, const struct wire_state_entry *removal,
                      struct sweep *sweep, enum entry_range range)
 {
+    /* Rules 4 rebuild values from the rows that survive, so they visit the newer rows too. */
     const uint64_t stamp = merge->uses_rules_5 || range == RANGE_VALUE ? sweep->up_to : UINT64_MAX;
     UNCLEARED struct entry_key key;
 
@@ -280,6 +290,8 @@ static bool run_pass(struct merge *merge, const struct wire_state_entry *removal
     }
 }
 
+/* Runs the remaining passes, and then takes the sweep off the list of unfinished ones. Returns
+ * false if that needs another slice. */
 static bool run_sweep(struct merge *merge, const struct wire_state_entry *removal,
                       struct sweep *sweep)
 {
@@ -318,10 +330,11 @@ bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, 
     struct wire_state_entry old, tombstone = *removal;
     size_t sizes[3];
 
+    /* Only a validator can be a witness. `up_to` is not 0 if this call resumes a sweep. */
     if (sweep->up_to == 0 && effect == COPY_COUNTS && !merge_is_validator(merge, hash64))
         return true;
-    /* If the namespace is no longer joint, this node would count as a witness of later removals
-     * too. */
+    /* An unconfirmed copy only enters this node in the tombstone's list. Once the namespace is no
+     * longer joint, that list decides which removals count, so the copy has to stay out of it. */
     if (effect == COPY_IS_SHOWN && !space_set_has(&merge->joint, removal->space))
         return true;
     (void)find_tombstones(removal, &sweep->target, sizes);
@@ -331,8 +344,11 @@ bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, 
                           : add_witness(old.value, hash64, removal->stamp, witnesses);
     tombstone.stamp = old.stamp > removal->stamp ? old.stamp : removal->stamp;
     tombstone.total = removed_up_to(&old);
+    /* A confirmed report already has its witnesses. Otherwise the tombstone's list decides. */
     const uint64_t up_to =
         effect == COPY_COUNTS ? witnessed_stamp(merge, tombstone.value) : removal->stamp;
+    /* Start a sweep if this raises the stamp in force, and the new stamp is not behind the
+     * horizon. */
     if (sweep->up_to == 0 && effect != COPY_IS_SHOWN && up_to > removed_up_to(&old) &&
         feed_hlc_ms(up_to) >= merge->horizon_ms) {
         sweep->up_to = up_to;

@@ -5,14 +5,14 @@
  * *tombstone* lists the highest stamp of a removal that each validator has carried. A removal goes
  * through these states:
  *
- *   noted      At most f validators have reached its stamp, so it has no effect yet.
+ *   noted      At most f validators have carried it or a later removal, so it has no effect yet.
  *   sweeping   More than f have. The *sweep* deletes the target's rows up to the stamp, in slices.
  *   in force   The tombstone's `total` is the stamp. Older writes are dropped whenever they arrive.
  *
  * For example, with four validators, n1's copy of a removal with the stamp 50 is only noted. n2's
  * copy starts the sweep. A put with the stamp 40 that arrives afterwards has no effect. In a joint
- * namespace the whole report needs witnesses (witness.h), so a confirmed removal starts its sweep
- * at once.
+ * namespace, witness.h counts the witnesses of the whole report instead, and the sweep starts when
+ * the report is confirmed.
  *
  * The map searches by stamp, so a sweep visits only the rows that it changes. The tombstone is
  * written when the sweep ends, so a node that stops in between simply merges the removal again.
@@ -26,18 +26,20 @@
  * run out, and the call has to be repeated. */
 bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t hash64,
                    enum copy_effect effect, struct sweep *sweep);
-/* True if a removal in force covers this put or amount. It may then also list the entry as late. */
+/* True if a removal in force covers this put or amount. If the write was accepted after that
+ * removal, this function may also put it on the late list. */
 bool removal_covers(struct merge *merge, const struct wire_state_entry *entry);
 /* True while a sweep other than `own` is changing the entry's id. */
 bool removal_blocks(const struct merge *merge, const struct wire_state_entry *entry,
                     const struct sweep *own);
 /* Tells the map what removal_apply or removal_covers will read. */
 void removal_prefetch(const struct merge *merge, const struct wire_state_entry *entry);
+/* True if the validator `hash64` has carried a removal that covers the entry, in force or not. */
 bool removal_was_carried_by(const struct merge *merge, const struct wire_state_entry *entry,
                             uint64_t hash64);
-/* Returns the highest stamp among the removals of this put's or amount's target that are in force,
- * or that the validator `hash64` has carried. It ignores removals by the entry's own writer,
- * because that program has already put the two in order. */
+/* Returns the highest stamp among the removals that could cover this put or amount, and that are in
+ * force or were carried by the validator `hash64`. It ignores removals with the entry's own
+ * `writer`, because that client process has already ordered its removal and its write. */
 uint64_t removal_known_stamp(const struct merge *merge, const struct wire_state_entry *entry,
                              uint64_t hash64);
 

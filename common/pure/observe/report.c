@@ -61,6 +61,8 @@ const char *report_summarise(struct span bytes, struct wire_signed_report *ret_r
     struct wire_reported item;
     struct span blob;
 
+    /* The limit on the stamp keeps the items' stamps, which count up from it, far from
+     * overflowing. */
     if (wire_decode_as(WIRE_signed_report, bytes, &report) != WIRE_OK || report.items.n == 0 ||
         report.stamp == 0 || report.stamp > INT64_MAX / 2)
         return "the report is malformed";
@@ -126,6 +128,8 @@ bool report_verify(const struct hash *chain, const struct hash *id,
                              &report->signature);
 }
 
+/* Decodes a record's payload in the form of rules 4 (a report alone) or of rules 5 (claims, with or
+ * without a report). */
 static bool decode_either_form(struct span payload, struct wire_attested_report *ret_outer)
 {
     struct wire_carried_report plain;
@@ -147,6 +151,7 @@ bool carried_decode(const struct wire_feed_record *record, struct carried *ret_c
     if (!decode_either_form(record->payload, &outer))
         return false;
     struct carried carried = {.bytes = outer.report, .seen = outer.seen, .claims = outer.claims};
+    /* A report comes with at most one claim, which must be about its signing key. */
     const bool has_report = outer.report.size > 0;
     if (has_report &&
         (report_summarise(outer.report, &carried.report, &carried.summary) != nullptr ||

@@ -2,10 +2,14 @@
  * report - a batch of observations that an actor has signed, and that any node may carry in its
  * feed.
  *
- * Pure. Clients, admission and the merge all check reports with these functions. A report's id is
- * the hash of its bytes without the signature. Merging a report twice changes nothing, so a client
- * gives the same bytes to several nodes. If `writer` is even, it stands for a request id: the
- * additions under that id count once, even if they are signed again.
+ * Pure. Clients, nodes that accept reports, and the merge all check them with these functions. A
+ * report's id is the hash of its bytes without the signature. Merging a report twice changes
+ * nothing, so a client gives the same bytes to several nodes.
+ *
+ * A report's items have the stamps `stamp`, `stamp` + 1 and so on. An odd `writer` is a random
+ * number that identifies the client process. An even one stands for a *request id*: the amounts
+ * sent under that id count once, even if the client repeats them in a newly signed report. A report
+ * whose `actor` is zero is unsigned, and its carrier is its author.
  */
 #ifndef APM2_OBSERVE_REPORT_H
 #define APM2_OBSERVE_REPORT_H
@@ -16,7 +20,8 @@
 #define REPORT_AHEAD_MAX_MS 10000u
 #define REPORT_AGE_MAX_MS 300000u
 
-/* The `route` of an observe_relay whose report comes from another validator's feed. */
+/* The `route` of an observe_relay message whose report is to be endorsed: it comes from another
+ * validator's feed and not from a client. */
 #define REPORT_ROUTE_OF_ENDORSEMENT span_of("endorse", 7)
 
 #define REPORT_TAG "apm2/report/1"
@@ -39,8 +44,8 @@ static inline bool report_has_request_id(const struct wire_signed_report *report
 
 /* Returns the name of the right that the operation needs. */
 const char *report_right(uint64_t op);
-/* These two return what is wrong, or nullptr. report_decode checks all items, but not the
- * signature. */
+/* report_item_flaw and report_decode return a message that says what is wrong, or nullptr.
+ * report_decode checks all items, but not the signature. */
 const char *report_item_flaw(const struct wire_reported *item);
 const char *report_decode(struct span bytes, struct wire_signed_report *ret_report);
 /* Decodes the next item, or returns false at the end. Start with *cursor = 0. */
@@ -49,9 +54,10 @@ bool report_next(const struct wire_signed_report *report, size_t *cursor,
 
 /* The bytes must have passed report_decode. */
 struct hash report_id(struct span bytes);
+/* Writes the bytes that the actor signs: a tag, the cluster's chain id and the report's id. */
 void report_statement(const struct hash *chain, const struct hash *id,
                       uint8_t ret_bytes[REPORT_STATEMENT_BYTES]);
-/* It also returns true for a report without an actor, because its carrier has signed the feed. */
+/* Checks the signature. An unsigned report passes, because its carrier has signed the feed. */
 bool report_verify(const struct hash *chain, const struct hash *id,
                    const struct wire_signed_report *report);
 
@@ -59,7 +65,7 @@ bool report_verify(const struct hash *chain, const struct hash *id,
 struct report_summary {
     bool removes, subtracts, has_once, has_amounts;
     bool writes;      /* it has items other than removals */
-    bool accumulates; /* not all items are last values or totals, which replace earlier ones */
+    bool accumulates; /* some item is a removal, an amount, a set's member or a first value */
     struct span first_id, last_id; /* the lowest and the highest id */
 };
 /* Works like report_decode, and also fills in the summary. */
@@ -72,12 +78,13 @@ struct carried {
     struct report_summary summary;
     struct hash id;
     struct span bytes; /* of the report */
-    struct span seen;
+    struct span seen;  /* for each validator, the stamp of its newest record that the carrier had */
     struct blobs claims; /* author_claim records; none before rules 5 */
-    bool is_from_state;  /* a pending copy that is merged again; it adds no witness */
+    bool is_from_state;  /* rebuilt from a pending copy (pending.h), so it adds no witness */
 };
 
-/* A merge under rules 4 ignores such a record, as released nodes do. */
+/* True if the record uses features of rules 5. A merge under rules 4 ignores such a record, as the
+ * releases that know only rules 4 do. */
 static inline bool carried_needs_rules_5(const struct carried *carried)
 {
     return carried->claims.n > 0 || carried->summary.subtracts;

@@ -1,5 +1,5 @@
-/* Small sets of namespaces as packed lists of hash64, and the rule for writes without a key in a
- * joint namespace. */
+/* Small sets of namespaces as packed lists of hash64, and the rule for writes without a signing key
+ * in a joint namespace. */
 #include "common/pure/observe/space_set.h"
 
 #include "common/pure/observe/entry.h"

@@ -25,7 +25,8 @@ static inline struct span space_set_span(const struct space_set *set)
 
 struct space_set space_set_of(struct span hashes);
 bool space_set_has(const struct space_set *set, struct span name);
-/* A full set stays as it is. Only a recovery could lead to more namespaces than fit. */
+/* Does nothing if the set is full. The ledger limits the joint namespaces, so only a disaster
+ * recovery could lead to more than fit. */
 void space_set_add(struct space_set *set, struct span name);
 /* Adds a list of hash64, and returns true if the set has grown. */
 bool space_set_unite(struct space_set *set, struct span hashes);
@@ -36,8 +37,8 @@ struct joint_spaces {
 };
 
 bool joint_spaces_eq(const struct joint_spaces *a, const struct joint_spaces *b);
-/* True if the id begins with node/NODE/. In a joint namespace, a node may write only there without
- * a key. */
+/* True if the id begins with "node/", the node's name and "/". In a joint namespace, a node may
+ * write only such ids without a signing key. */
 bool joint_id_is_of_node(struct span id, struct span node);
 
 #define JOINT_KEYLESS_FORMAT                                                                       \

@@ -7,6 +7,7 @@
 #include "common/pure/observe/merge_rows.h"
 #include "common/pure/observe/register.h"
 
+/* A sum's row, decoded. */
 struct sum {
     struct wire_state_entry newest; /* the newest amount, with its author */
     struct wire_sum_state state;
@@ -22,6 +23,7 @@ static struct sum sum_of(const struct wire_state_entry *row)
     return sum;
 }
 
+/* Returns the sum to which the amount belongs, or an empty one. */
 static struct sum load(const struct merge *merge, const struct wire_state_entry *amount)
 {
     UNCLEARED struct entry_key key;
@@ -41,6 +43,7 @@ static void save(struct merge *merge, struct sum *sum)
     sum->state.actor = row.actor;
     sum->state.carrier = row.carrier;
     row.seen = span_of(state, wire_encode(WIRE_sum_state, &sum->state, state, sizeof(state)));
+    /* The visible total saturates at INT64_MAX. */
     row.total = sum->state.high != 0 ? INT64_MAX : entry_sum(sum->state.settled, sum->state.low);
     if (row.op == REPORT_SUBTRACT)
         writer_i64(&writer, -(int64_t)row.total);
@@ -51,6 +54,7 @@ static void save(struct merge *merge, struct sum *sum)
     merge_store(merge, &key, &row);
 }
 
+/* `high` and `low` form a 128-bit number. ckd_add and ckd_sub return the carry and the borrow. */
 static void raise_kept(struct wire_sum_state *state, uint64_t amount)
 {
     state->high += ckd_add(&state->low, state->low, amount);
@@ -106,7 +110,8 @@ void sum_skip_repeats(struct entry_key *key, uint64_t up_to)
     entry_key_number(key, up_to + 1);
 }
 
-/* The keys of repeats are sorted so that the one that repeat_cmp prefers comes first. */
+/* The suffix sorts the repeats in the order of repeat_cmp: the earliest stamp first, then a
+ * decrease before an increase, then the larger amount. */
 void sum_repeat_key(struct entry_key *key, const struct wire_state_entry *repeat)
 {
     entry_key_source(key, RANGE_KEPT, repeat);
@@ -123,8 +128,8 @@ static int repeat_cmp(const struct wire_state_entry *a, const struct wire_state_
     return a->op != b->op ? u64_cmp(a->op, b->op) : u64_cmp(a->total, b->total);
 }
 
-/* A repeat that loses still affects the sum's stamp and author, as it would if it had arrived
- * first. */
+/* A repeat that loses still updates the sum's stamp and author, so that the result does not depend
+ * on which version arrived first. */
 void sum_add(struct merge *merge, const struct wire_state_entry *amount)
 {
     UNCLEARED struct entry_key key;
@@ -135,6 +140,7 @@ void sum_add(struct merge *merge, const struct wire_state_entry *amount)
     const int order = is_repeat ? repeat_cmp(amount, &counted) : 1;
     const struct wire_state_entry *winner = order > 0 ? amount : &counted,
                                   *loser = order > 0 ? &counted : amount;
+    /* Another copy of the counted amount changes nothing. */
     if (order == 0 && have_one_author(amount, &counted))
         return;
     if (order > 0 && is_repeat)
@@ -148,6 +154,8 @@ void sum_add(struct merge *merge, const struct wire_state_entry *amount)
     struct sum sum = load(merge, amount);
     if (order > 0)
         raise_kept(&sum.state, amount->total);
+    /* If this amount and the newest one have different authors, the older of the two is by "another
+     * author", and may raise `shared_stamp`. */
     const bool is_newest = entry_age_cmp(amount, &sum.newest) > 0;
     const uint64_t older_stamp = is_newest ? sum.newest.stamp : amount->stamp;
     if (!have_one_author(amount, &sum.newest) && older_stamp > sum.state.shared_stamp)

@@ -12,15 +12,17 @@
 #include "common/pure/observe/merge.h"
 #include "common/pure/observe/merge_rows.h"
 
+/* A row's `count` has one bit for each carrier. */
 constexpr unsigned CARRIERS_MAX = 64;
 
 enum report_flag {
     FLAG_CONFIRMED = 1,
     FLAG_MERGED = 2,
     FLAG_ONLY_REPLACES = 4, /* it has only last values and totals; set with FLAG_MERGED */
-    FLAG_SHOWN = 8,         /* only in the live state */
+    FLAG_SHOWN = 8,         /* the live state has the writes of this node's unconfirmed copy */
 };
 
+/* A row of RANGE_REPORT while it is being updated. `carriers` is the buffer for its new `seen`. */
 struct tally {
     struct entry_key key;
     struct wire_state_entry row;
@@ -60,11 +62,12 @@ static struct wire_state_entry new_row(const struct report_copy *copy)
                                      .stamp = copy->carried->report.stamp};
 }
 
-/* Makes the report's author pay for the row. Until the claim is believed, only the carrier pays. */
+/* Adds the signing key and the claim to the row, so that it is charged to the report's author as
+ * well as to the carrier. The claim must be confirmed, or this node's own. */
 static void charge_author(struct wire_state_entry *row, const struct report_copy *copy)
 {
     row->actor = span_of(copy->carried->report.actor.b, sizeof(struct key));
-    row->writer = 1;
+    row->writer = 1; /* marks a report's entry, whose `place` is read as a claim's hash64 */
     row->place = claim_hash64(copy->claim);
 }
 
@@ -93,8 +96,8 @@ static void add_copy(const struct merge *merge, struct tally *tally, const struc
         row->count |= UINT64_C(1) << at;
 }
 
-/* Former validators do not count, because faulty nodes of different epochs could add up to f +
- * 1. */
+/* True if f + 1 validators have made the row's claim. Former validators do not count, because the
+ * faulty nodes of different epochs could add up to f + 1. */
 static bool has_enough(const struct merge *merge, const struct wire_state_entry *row)
 {
     uint32_t n = 0;
@@ -104,7 +107,8 @@ static bool has_enough(const struct merge *merge, const struct wire_state_entry 
     return n >= merge_witnesses_needed(merge);
 }
 
-/* Returns true if the copy's claim has enough witnesses now. */
+/* Counts the copy in the report's row, and also in a row of its own if its claim differs from that
+ * row's. Returns true if the copy's claim has enough witnesses now. */
 static bool count_copy(struct merge *merge, struct tally *tally, const struct report_copy *copy)
 {
     add_copy(merge, tally, copy);
@@ -121,12 +125,16 @@ static bool count_copy(struct merge *merge, struct tally *tally, const struct re
 
 /* ---- reports that were signed twice ---- */
 
+/* True if signing the report again would double its amounts, because no request id ties the two
+ * versions together. */
 static bool may_count_twice(const struct carried *carried)
 {
     return carried->summary.has_amounts && !report_has_request_id(&carried->report);
 }
 
-/* Builds a key from everything in the report except its signing key and its signature. */
+/* Builds a key in RANGE_REPORT from everything in the report except its signing key and its
+ * signature. The encoded report has the namespace, the signing key, and then the rest, which begins
+ * with `instance`. entry_leaf serves only as a hash of two byte strings here. */
 static void key_of_content(struct entry_key *key, const struct carried *carried)
 {
     const uint8_t *after_key = carried->report.instance.data;
@@ -137,9 +145,12 @@ static void key_of_content(struct entry_key *key, const struct carried *carried)
     key_of_report(key, carried->report.stamp, &digest);
 }
 
-/* A client signs a report again if all nodes refuse its former key. A lying node may still carry
- * the first version, and the others then endorse it. So the amounts of both versions get their
- * sources from the id of the one that was merged first, and count once. */
+/* Returns the report id from which the amounts get their sources.
+ *
+ * After a key rotation, the nodes refuse a report by the former key, and the client signs it again
+ * with the new one. A lying node may still carry the first version, and the others then endorse it.
+ * So a row under key_of_content remembers the id of the version that was merged first. Both
+ * versions use that id, and their amounts count once. */
 static struct hash find_amounts_id(struct merge *merge, const struct report_copy *copy)
 {
     UNCLEARED struct entry_key key;
@@ -169,9 +180,9 @@ bool witness_is_outdated(const struct merge *merge, const struct wire_state_entr
     return has_flag(row, FLAG_ONLY_REPLACES) && is_beyond_memory(merge, row->stamp);
 }
 
-/* True for an old report that could no longer change any value. It may be a replay of one that the
- * state has forgotten, so it is neither endorsed nor listed as late. The first pass only
- * prefetches. */
+/* True for an old report that cannot change any value, because each of its items has a stored value
+ * with at least that stamp and total. It may be a replay of a report whose row has expired, so it
+ * is neither kept for endorsement nor put on the late list. The first pass only prefetches. */
 static bool is_superseded(struct merge *merge, const struct report_copy *copy)
 {
     const struct wire_signed_report *report = &copy->carried->report;
@@ -187,7 +198,7 @@ static bool is_superseded(struct merge *merge, const struct report_copy *copy)
         size_t cursor = 0;
         for (uint64_t stamp = report->stamp; report_next(report, &cursor, &item); stamp++) {
             struct wire_state_entry entry = merge_entry_of(report, &item), value;
-            entry.actor.data = claim.origin.b;
+            entry.actor.data = claim.origin.b; /* running totals are stored by origin */
             entry_key_value(&key, &entry);
             merge_expect(merge, &key);
             if (pass == 1 && (!merge_get(merge, &key, &value) || value.stamp < stamp ||
@@ -219,6 +230,7 @@ void witness_prefetch(const struct merge *merge, const struct report_copy *copy)
     }
 }
 
+/* Handles a copy of a report that is not confirmed yet. The copy confirms the report or waits. */
 static enum copy_effect take_unconfirmed(struct merge *merge, struct tally *tally,
                                          const struct report_copy *copy)
 {
@@ -243,7 +255,9 @@ static enum copy_effect take_unconfirmed(struct merge *merge, struct tally *tall
 struct copy_verdict witness_take(struct merge *merge, const struct report_copy *copy)
 {
     const struct wire_signed_report *report = &copy->carried->report;
-    enum copy_effect effect = COPY_CONFIRMS; /* stays so if an interrupted merge starts again */
+    /* The initial value stays if the report is confirmed but was not completely merged, so that an
+     * interrupted merge starts again. */
+    enum copy_effect effect = COPY_CONFIRMS;
     UNCLEARED struct tally tally;
 
     key_of_report(&tally.key, report->stamp, &copy->carried->id);
@@ -272,7 +286,7 @@ void witness_finish(const struct merge *merge, const struct carried *carried,
 
     key_of_report(&key, carried->report.stamp, &carried->id);
     if (!merge_get(merge, &key, &row))
-        return; /* the map has failed */
+        return; /* only after a storage error */
     if (effect == COPY_IS_SHOWN)
         row.total |= FLAG_SHOWN;
     else
