@@ -2,15 +2,18 @@
  * proposals for which each author is blamed. */
 #include "services/anti-entropy/agreement/choice.h"
 
-/* A node with more feeds of its own than this retires those that it no longer writes to. */
+/* A node that has more feeds of its own than this retires their earlier incarnations. */
 constexpr unsigned OWN_FEEDS_MAX = 64;
 /* The proposed horizon is lower by this margin, so that signers with slower clocks accept it. */
 constexpr unsigned CLOCK_MARGIN_MS = 2000;
-/* A prime, so that consecutive anchors prefer different feeds. */
+/* With each anchor, the order of the feeds rotates by this many places. The number is prime so that
+ * consecutive anchors prefer different feeds. */
 constexpr unsigned ROTATION_STEP = 7919;
 
 /* ---- blame ---- */
 
+/* Returns the author's index in `blame->of`, or VALIDATORS_MAX if it has none. For the author 0,
+ * that is the first free slot. */
 static uint32_t slot_of(const struct blame *blame, uint64_t author)
 {
     uint32_t slot = 0;
@@ -35,6 +38,7 @@ void blame_add(struct blame *blame, uint64_t author)
         blame->of[slot] = (struct blamed_author){author, n + 1};
 }
 
+/* True if one of the author's feeds forks after its anchored records. */
 static bool has_open_fork(const struct anchor_view *view, uint64_t author)
 {
     for (uint32_t i = 0; i < view->n_feeds; i++)
@@ -62,8 +66,9 @@ static bool has_many_feeds(const struct anchor_view *view)
     return n > OWN_FEEDS_MAX;
 }
 
-/* True if this is the node's newest anchored feed of its namespace, and it has earlier ones that
- * are all completely anchored. Those can then be retired. */
+/* True if this node can retire its earlier incarnations in favour of `feed`. That requires that
+ * `feed` is its newest incarnation with anchored records, and that earlier ones exist and are all
+ * completely anchored. */
 static bool is_successor(const struct anchor_view *view, const struct feed_view *feed)
 {
     bool has_earlier = false;
@@ -84,6 +89,8 @@ static bool is_successor(const struct anchor_view *view, const struct feed_view 
     return has_earlier;
 }
 
+/* An anchor helps if it can retire feeds, or if it covers the first records of one of this node's
+ * feeds. A later anchor can then retire that feed's earlier incarnations. */
 bool choice_may_retire(const struct anchor_view *view)
 {
     const bool has_many = has_many_feeds(view);
@@ -99,8 +106,9 @@ bool choice_may_retire(const struct anchor_view *view)
 
 /* ---- the cut ---- */
 
-/* Returns the size at which to close a forked feed. Each failed attempt goes further back from the
- * fork, towards the records that all branches share. */
+/* Returns the size at which to close a forked feed. The branches may differ well before `fork_at`,
+ * so successive attempts go back by 1, 4, 16, ... records. The last attempt returns 0, which keeps
+ * only the anchored records. */
 static uint64_t closing_size(const struct feed_view *feed, uint32_t n_blamed)
 {
     const uint64_t back = UINT64_C(1) << 2 * (n_blamed - BLAME_BEFORE_CLOSING);
@@ -109,13 +117,18 @@ static uint64_t closing_size(const struct feed_view *feed, uint32_t n_blamed)
     return is_last_attempt || back > feed->fork_at ? 0 : feed->fork_at - back;
 }
 
+/* Decides whether and with which flags to propose the feed. `n_blamed` is its author's blame, and
+ * `retires` says that this node has too many feeds. */
 static struct chosen_feed choose_feed(const struct anchor_view *view, const struct feed_view *feed,
                                       uint32_t n_blamed, bool retires)
 {
     const bool is_oldest = retires && is_successor(view, feed);
 
+    /* Of a blamed author's feeds, only forked ones with new records are still proposed. */
     if (n_blamed > 0 && (!feed->has_new_records || feed->fork_at == 0 || n_blamed >= BLAME_MAX))
         return (struct chosen_feed){.is_chosen = false};
+    /* Signers accept a closing n turns after they learned of the fork (judge.c). The proposer waits
+     * for one turn more. */
     if (n_blamed >= BLAME_BEFORE_CLOSING &&
         view->now_ms > feed->forked_ms + (view->n + 1ull) * PROPOSER_TURN_MS)
         return (struct chosen_feed){
@@ -151,8 +164,8 @@ static bool take_room(const struct anchor_view *view, const struct feed_view *fe
     return true;
 }
 
-/* If not all feeds fit into the cut, each author gets the same number of places, and its feeds take
- * turns. */
+/* Feeds get room in the order of their ranks: first one feed of each author, then a second, and so
+ * on. If the cut fills up, no author can therefore crowd out the others. */
 void choice_of_cut(const struct anchor_view *view, const struct blame *blame,
                    struct cut_choice *choice)
 {
@@ -179,11 +192,14 @@ struct horizon_choice choice_of_horizon(struct horizon_facts facts, enum horizon
 {
     const uint64_t last_ms = facts.base->horizon_ms;
 
-    /* The margin is not applied if it would make the last horizon seem to be in the future. */
+    /* Subtract the margin, unless that alone would put the last horizon into the future.
+     * horizon_highest_ms would take that for a wrong clock, and move the horizon back. */
     if (last_ms + CLOCK_MARGIN_MS < facts.now_ms || last_ms > facts.now_ms)
         facts.now_ms -= CLOCK_MARGIN_MS;
     const uint64_t by_quorum_ms = horizon_highest_ms(&facts, false);
-    /* The other nodes' latest records may not have arrived yet. */
+    /* Each signer checks a unanimous horizon against its own records that the cut omits. The
+     * proposer cannot know those, so it assumes that it lacks the records of the last
+     * RECORDS_WAIT_MS. */
     const uint64_t complete_ms =
         facts.own_omitted_ms < facts.now_ms ? facts.own_omitted_ms : facts.now_ms;
     facts.own_omitted_ms = complete_ms > RECORDS_WAIT_MS ? complete_ms - RECORDS_WAIT_MS : 0;

@@ -2,10 +2,11 @@
  * horizon, and each feed of its cut. */
 #include "services/anti-entropy/agreement/judge.h"
 
+/* How far an anchor's time may be ahead of this node's wall clock. */
 constexpr unsigned AHEAD_MAX_MS = 60000;
-/* Proofs show an anchor's time, so it may be older than AGE_MAX_MS only by the time that merging
- * its records takes. */
+/* The assumed speed of merging records, about 1 MB/s. */
 constexpr unsigned MERGED_BYTES_PER_MS = 1000;
+/* How far an anchor's time may be behind this node's wall clock, apart from computing time. */
 constexpr unsigned AGE_MAX_MS = 60000;
 
 static const struct feed_view *find_feed(const struct anchor_view *view, const struct hash *id)
@@ -16,6 +17,7 @@ static const struct feed_view *find_feed(const struct anchor_view *view, const s
     return nullptr;
 }
 
+/* True if a current or former key of the feed's author has signed the listed head. */
 static bool is_signed(const struct anchor_view *view, const struct anchored *listed)
 {
     for (uint32_t i = view->feed_keys->n; i-- > 0;) {
@@ -27,8 +29,7 @@ static bool is_signed(const struct anchor_view *view, const struct anchored *lis
     return false;
 }
 
-/* True if the cut may list this feed with its flags and head. Closing a feed loses records, so it
- * is allowed only after every validator has had a turn to propose a whole branch. */
+/* True if the cut may list this feed with these flags and this head. */
 static bool may_list(const struct anchor_view *view, uint32_t proposer,
                      const struct anchored *listed)
 {
@@ -36,19 +37,24 @@ static bool may_list(const struct anchor_view *view, uint32_t proposer,
 
     if (feed == nullptr || feed->is_retired || feed->is_premature)
         return false;
+    /* Closing loses records. It needs a fork, and every validator must have had a turn to propose a
+     * whole branch instead. */
     if ((listed->flags & ANCHORED_CLOSED) != 0 &&
         (feed->fork_at == 0 ||
          view->now_ms < feed->forked_ms + (uint64_t)view->n * PROPOSER_TURN_MS))
         return false;
+    /* A proposer may retire only its own feeds of ordinary observations. */
     if ((listed->flags & ANCHORED_OLDEST) != 0 &&
         (feed->author != u64_list_get(view->validators, proposer) || !feed->is_telemetry))
         return false;
+    /* A feed that advances must not be closed already, and must gain records. */
     if ((listed->flags & ANCHORED_UNMOVED) == 0 &&
         (feed->is_closed || listed->head.size <= feed->anchored_size))
         return false;
     return span_eq(listed->head_bytes, feed->head) || is_signed(view, listed);
 }
 
+/* Returns how many of the feed's records would be anchored after this cut. */
 static uint64_t size_after(const struct wire_feed_cut *cut, const struct feed_view *feed)
 {
     struct anchored listed;
@@ -68,6 +74,9 @@ uint64_t judge_first_omitted(const struct anchor_view *view, const struct wire_f
     return size < feed->size ? size + 1 : 0;
 }
 
+/* Proofs show an anchor's time, so that time has to be close to the wall clock. The proposer sets
+ * it before computing the state. The allowed age therefore grows by a generous estimate of that
+ * work: eight times the latest draft, plus the time to merge all unanchored records. */
 static bool is_timely(const struct anchor_view *view, uint64_t time_ms)
 {
     uint64_t age_max_ms = AGE_MAX_MS + 8 * view->draft_ms;
@@ -77,6 +86,7 @@ static bool is_timely(const struct anchor_view *view, uint64_t time_ms)
     return time_ms <= view->wall_ms + AHEAD_MAX_MS && time_ms + age_max_ms >= view->wall_ms;
 }
 
+/* Returns why the proposal as a whole is unacceptable, or nullptr. may_list checks its feeds. */
 static const char *find_flaw(const struct anchor_view *view, const struct anchor_proposal *proposal)
 {
     const struct horizon_facts facts = view_horizon_facts(view, proposal->own_omitted_ms);

@@ -1,8 +1,9 @@
 /*
  * judge - decides whether another validator's proposal of an anchor is acceptable.
  *
- * The worker calls judge_anchor when the round (round.h) says ROUND_JUDGE. It signs an acceptable
- * proposal only after it has computed the same state from the cut itself.
+ * The worker thread calls judge_anchor when round_next (round.h) returns ROUND_JUDGE. These checks
+ * do not cover the state's hash: the worker signs an acceptable proposal only after it has computed
+ * the same hash from the cut.
  */
 #ifndef APM2_ANTI_ENTROPY_JUDGE_H
 #define APM2_ANTI_ENTROPY_JUDGE_H
@@ -12,14 +13,16 @@
 
 struct anchor_proposal {
     const struct payload_ObservationsAnchored *anchor;
-    const struct wire_feed_cut *cut; /* with its namespaces restored, unless records are missing */
+    /* The decoded cut. If it was sealed, the caller has put the namespaces' names back, unless this
+     * node lacks some of its records. */
+    const struct wire_feed_cut *cut;
     bool is_sealed;
-    struct joint_spaces joint;
-    uint32_t proposer;
-    uint64_t came_ms;
-    uint64_t lacking_author; /* an author of records in the cut that this node lacks; 0: none */
-    bool may_arrive;         /* those records can still arrive */
-    uint64_t own_omitted_ms; /* as in struct horizon_facts */
+    struct joint_spaces joint; /* the joint namespaces that the cut lists */
+    uint32_t proposer;         /* its index among the validators */
+    uint64_t came_ms;          /* when the proposal arrived */
+    uint64_t lacking_author;   /* the author of listed records that are missing here, or 0 */
+    bool may_arrive;           /* those records can still arrive */
+    uint64_t own_omitted_ms;   /* see judge_first_omitted; UINT64_MAX: nothing is omitted */
 };
 
 /* ANCHOR_EARLY: the missing records may still arrive, so judge the proposal again later. */
@@ -28,13 +31,14 @@ enum anchor_verdict { ANCHOR_GOOD, ANCHOR_EARLY, ANCHOR_BAD };
 struct anchor_judgement {
     enum anchor_verdict verdict;
     const char *flaw; /* the reason for ANCHOR_BAD */
-    uint64_t author;  /* the author of the feed that causes it; 0: none */
+    uint64_t author;  /* the hash64 of the author whose feed is at fault; 0: none */
 };
 
 struct anchor_judgement judge_anchor(const struct anchor_view *view,
                                      const struct anchor_proposal *proposal);
-/* For one of this node's own feeds, returns the number of the first record that the cut omits, and
- * otherwise 0. The oldest stamp of those records is `own_omitted_ms`. */
+/* Returns the number (from 1) of the feed's first record that the cut omits. Returns 0 if the cut
+ * omits none, or if the feed is another node's. The caller reads these records, and takes the time
+ * of the oldest as `own_omitted_ms`, which limits the horizon. */
 uint64_t judge_first_omitted(const struct anchor_view *view, const struct wire_feed_cut *cut,
                              const struct feed_view *feed);
 

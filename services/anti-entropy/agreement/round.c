@@ -5,44 +5,57 @@
 #include "common/pure/base/must.h"
 #include "common/pure/cert/cert.h"
 
-/* A call is repeated after CALL_MS, and a peer counts as present for PRESENT_MS after its call. */
+/* This node repeats its call every CALL_MS. A peer stays present for PRESENT_MS after its last
+ * message, plus the time that it may spend on drafts. */
 constexpr unsigned CALL_MS = 1000;
 constexpr unsigned PRESENT_MS = 4000;
-/* A proposer waits GATHER_MS for further calls, and UNANIMITY_MS for the votes beyond a quorum. */
+/* A proposer waits this long into its turn, so that the remaining validators' calls can arrive. */
 constexpr unsigned GATHER_MS = 300;
+/* Once a quorum has voted but signatures are still missing, the others get this long. */
 constexpr unsigned UNANIMITY_MS = 1500;
+/* The time for collecting votes, not counting the time for drafts. */
 constexpr unsigned VOTES_MS = 10000;
+/* A signed proposal is submitted every SUBMIT_MS. The proposer gives up if consensus has not put it
+ * into the ledger after ORDERING_MS. */
 constexpr unsigned SUBMIT_MS = 5000;
 constexpr unsigned ORDERING_MS = 30000;
-/* The estimate is capped, because it comes from merging reports one by one, which is far slower
- * than merging them together. */
+/* The cap on the estimated duration of the next draft. The estimate comes from merging records one
+ * by one as they arrive, which is far slower than merging them together as a draft does. */
 constexpr unsigned ESTIMATE_MAX_MS = 20000;
+/* The shortest pause between adopting an anchor and beginning the next round. */
 constexpr unsigned GAP_MIN_MS = 1000;
+/* The shortest pause between two judgements of one peer's proposals. */
 constexpr unsigned JUDGE_AGAIN_MS = 20;
-/* Computing anchors takes at most about one part in DUTY of the worker's time. */
+/* After judging a proposal, or failing with its own, a node waits DUTY times as long as the work
+ * took before it repeats that work. The wait for votes allows for DUTY drafts too. */
 constexpr unsigned DUTY = 4;
 
-/* Returns how long a peer may be silent because it is computing the next state. */
-static uint64_t computing_ms(const struct anchor_round *round, const struct anchor_view *view)
+/* Returns how long one draft is expected to take on any validator: as long as this node's latest
+ * draft, or as its estimate for the next one if that is longer. */
+static uint64_t expected_draft_ms(const struct anchor_round *round, const struct anchor_view *view)
 {
     return max_u64(view->draft_ms, round->progress.estimate_ms);
 }
 
-/* Returns the pause after an anchor. Several costly anchors in a row leave time for other work, but
- * a single costly one does not delay a small one. */
+/* Returns the pause between the last anchor and the next round. The pause includes twice the
+ * duration of the last draft, so that a series of slow anchors leaves time for other work. One slow
+ * draft among fast ones should not cause a long pause, so that duration is capped at the longer of
+ * its neighbours: the draft before it, and the estimate for the next one. */
 static uint64_t pause_ms(const struct anchor_round *round, const struct anchor_view *view)
 {
     return GAP_MIN_MS +
            2 * min_u64(round->last_draft_ms, max_u64(round->earlier_draft_ms, view->next_draft_ms));
 }
 
+/* True for this node, and for a peer that has called for this anchor and was heard recently. A peer
+ * is silent while it computes, so the limit allows for two drafts. */
 static bool is_present(const struct anchor_round *round, const struct anchor_view *view, uint32_t i)
 {
     const struct round_peer *peer = &round->peers[i];
 
     return i == view->self ||
            (peer->called_number == round->number &&
-            view->now_ms < peer->heard_ms + PRESENT_MS + 2 * computing_ms(round, view));
+            view->now_ms < peer->heard_ms + PRESENT_MS + 2 * expected_draft_ms(round, view));
 }
 
 static uint32_t count_present(const struct anchor_round *round, const struct anchor_view *view)
@@ -54,21 +67,24 @@ static uint32_t count_present(const struct anchor_round *round, const struct anc
     return n;
 }
 
-/* Returns when this validator's turn to propose begins. Each anchor has a different first proposer,
- * so that no validator can keep records out for long. */
-static uint64_t turn_ms(const struct anchor_round *round, const struct anchor_view *view,
-                        uint32_t validator)
+/* Returns when the validator's turn to propose begins. The order starts at the anchor's number
+ * modulo n, so that no validator is always first and can keep records out. Each present validator
+ * earlier in the order gets PROPOSER_TURN_MS plus the time for two drafts: its own, and then the
+ * signers'. */
+static uint64_t turn_start_ms(const struct anchor_round *round, const struct anchor_view *view,
+                              uint32_t validator)
 {
     uint64_t at_ms = round->progress.quorum_ms;
 
     MUST(validator < view->n);
     for (uint64_t i = round->number; i % view->n != validator; i++)
         if (is_present(round, view, (uint32_t)(i % view->n)))
-            at_ms += PROPOSER_TURN_MS + 2 * computing_ms(round, view);
+            at_ms += PROPOSER_TURN_MS + 2 * expected_draft_ms(round, view);
     return at_ms;
 }
 
-/* A peer's first call for a later anchor may only mean that this node's ledger lags a little. */
+/* A single call for a later anchor may only mean that this node's ledger lags a little, so only a
+ * repeated call is reported. */
 bool round_take_call(struct anchor_round *round, const struct anchor_view *view, uint32_t peer,
                      uint64_t number)
 {
@@ -88,16 +104,19 @@ void round_take_proposal(struct anchor_round *round, const struct anchor_view *v
     round->peers[peer].heard_ms = view->now_ms;
 }
 
+/* True if the peer has a proposal waiting for this anchor, the pause since its last judgement is
+ * over, and its turn has begun. */
 static bool is_to_judge(const struct anchor_round *round, const struct anchor_view *view,
                         uint32_t peer)
 {
     return round->peers[peer].proposed_number == round->number &&
            view->now_ms >= round->peers[peer].judge_ms &&
-           view->now_ms >= turn_ms(round, view, peer);
+           view->now_ms >= turn_start_ms(round, view, peer);
 }
 
-/* After signing, this node delays its own proposal so that the signed one can reach the ledger.
- * Each peer can cause that delay only once. */
+/* After accepting a proposal, this node postpones its own by about two turns, so that the accepted
+ * one can reach the ledger. Each peer can cause that delay only once for each anchor, so a faulty
+ * peer cannot stall the round. */
 void round_judged(struct anchor_round *round, const struct anchor_view *view, uint32_t peer,
                   enum anchor_verdict verdict, uint64_t took_ms)
 {
@@ -140,6 +159,9 @@ void round_take_vote(struct anchor_round *round, const struct anchor_view *view,
         (void)approvals_add(&attempt->signatures, approval);
     else
         attempt->blamed[attempt->n_refusals++] = vote->author;
+    /* Move the deadline. With enough signatures, wait for the ledger. With too many refusals to
+     * succeed, give up now. When a quorum has voted, wait only briefly for the rest; a refusal
+     * suggests that they too may be waiting for missing records. */
     if (is_signed(attempt, view))
         attempt->end_ms = view->now_ms + ORDERING_MS;
     else if (attempt->n_refusals > view->n - n_needed(attempt, view))
@@ -149,19 +171,20 @@ void round_take_vote(struct anchor_round *round, const struct anchor_view *view,
                           (attempt->n_refusals > 0 ? RECORDS_WAIT_MS : 0);
 }
 
-/* Ends this node's failed proposal. If it needed all validators, one for a quorum follows at once.
- * Otherwise an author is blamed. A lying node may name anybody, so only one refusal is believed,
- * and a different one each time. */
+/* Ends this node's failed proposal. If the proposal required all signatures, the node may at once
+ * make another that requires only a quorum's. Otherwise it pauses, and blames an author that a
+ * refusal has named, so that the next proposal omits that author's records (choice.h). A faulty
+ * validator can name any author, so each failure uses only one refusal, chosen in rotation. */
 static void give_up(struct anchor_round *round, const struct anchor_view *view)
 {
     struct round_attempt *attempt = &round->attempt;
-    const uint64_t turn = round->number + round->progress.n_failures++;
+    const uint64_t rotation = round->number + round->progress.n_failures++;
 
     attempt->proposal.is_made = false;
     if (attempt->proposal.is_unanimous)
         return;
     if (attempt->n_refusals > 0)
-        blame_add(&round->blame, attempt->blamed[turn % attempt->n_refusals]);
+        blame_add(&round->blame, attempt->blamed[rotation % attempt->n_refusals]);
     round->progress.propose_ms = view->now_ms + PROPOSER_TURN_MS + DUTY * view->draft_ms;
 }
 
@@ -170,15 +193,16 @@ void round_proposed(struct anchor_round *round, const struct anchor_view *view,
 {
     round->attempt = (struct round_attempt){.proposal = *proposal,
                                             .end_ms = view->now_ms + VOTES_MS +
-                                                      DUTY * computing_ms(round, view)};
+                                                      DUTY * expected_draft_ms(round, view)};
     if (proposal->is_made)
         return;
     blame_add(&round->blame, proposal->author);
     give_up(round, view);
 }
 
-/* The first attempt asks all validators if they are present, and the second only a quorum. Later
- * ones leave the horizon where it is. */
+/* Each failure makes the next proposal easier to accept. The first attempt aims for the horizon
+ * that needs all signatures, provided that all validators are present. Otherwise, and on the second
+ * attempt, a quorum is enough. Later attempts do not advance the horizon. */
 static enum horizon_aim aim_of(const struct anchor_round *round, const struct anchor_view *view)
 {
     if (round->progress.n_failures == 0 && count_present(round, view) == view->n)
@@ -193,7 +217,7 @@ static struct round_action act_as_proposer(struct anchor_round *round,
 
     if (!attempt->proposal.is_made) {
         if (has_quorum && view->now_ms >= round->progress.propose_ms &&
-            view->now_ms >= turn_ms(round, view, view->self) + GATHER_MS)
+            view->now_ms >= turn_start_ms(round, view, view->self) + GATHER_MS)
             return (struct round_action){.kind = ROUND_PROPOSE, .aim = aim_of(round, view)};
     } else if (view->now_ms >= attempt->end_ms ||
                attempt->proposal.is_sealed != view->needs_sealed_cuts) {
@@ -207,7 +231,7 @@ static struct round_action act_as_proposer(struct anchor_round *round,
 
 /* ---- the next action ---- */
 
-static void begin_number(struct anchor_round *round, const struct anchor_view *view)
+static void reset_for_next_anchor(struct anchor_round *round, const struct anchor_view *view)
 {
     round->number = view_next_number(view);
     round->earlier_draft_ms = round->last_draft_ms;
@@ -222,12 +246,13 @@ struct round_action round_next(struct anchor_round *round, const struct anchor_v
     struct round_progress *progress = &round->progress;
 
     if (round->number != view_next_number(view))
-        begin_number(round, view);
+        reset_for_next_anchor(round, view);
     if (!progress->has_begun)
         round->last_draft_ms = view->draft_ms;
     if (progress->quorum_ms == 0)
         progress->estimate_ms = min_u64(view->next_draft_ms, ESTIMATE_MAX_MS);
     const uint32_t n_present = count_present(round, view);
+    /* This node is always present, so a count above 1 means that a peer has called. */
     const bool is_called = progress->has_begun || is_needed || n_present > 1;
     const bool is_pausing =
         !progress->has_begun && view->now_ms < view->adopted_ms + pause_ms(round, view);

@@ -6,6 +6,8 @@
 
 void start_check_update(struct start_check *check, const struct start_facts *facts)
 {
+    /* An empty node has nothing to show, so its deadline keeps moving until a peer answers that it
+     * has no later anchor. */
     const bool knows_nothing = facts->is_empty && facts->n_level == 0 && facts->n > 1;
 
     if (check->verdict == START_CONFIRMED)

@@ -1,14 +1,14 @@
 /*
  * start_check - decides after a start whether clients may read the stored observations.
  *
- * The database may be new or restored from a backup, and then the node's own ledger lacks the
- * newest anchor too. So the node asks its peers which anchor they have, and calls
- * start_check_update until the verdict is final. Reads must also work without a quorum, so a node
- * that has observations waits only briefly. The states are those of enum start_verdict.
+ * The database may be new or restored from a backup. The node cannot tell that from its own ledger,
+ * which then lacks the newest anchor too. So it asks its peers for their newest anchors, and calls
+ * start_check_update until the verdict is START_CONFIRMED. Reads must also work without a quorum,
+ * so a node that has observations waits for answers only for START_CHECK_MS.
  *
- * For example, a restored node of four starts as START_UNSURE. Two peers name a later anchor, so it
- * is START_BEHIND and fetches that state. Then they name no later one, and it is
- * START_CONFIRMED.
+ * For example, a restored node in a cluster of four starts as START_UNSURE. Two peers report a
+ * later anchor, so the node is START_BEHIND and fetches that anchor's state. Now no peer is ahead
+ * of it, and it is START_CONFIRMED.
  */
 #ifndef APM2_ANTI_ENTROPY_START_CHECK_H
 #define APM2_ANTI_ENTROPY_START_CHECK_H
@@ -20,9 +20,10 @@
 struct start_facts {
     uint64_t now_ms;
     uint32_t n; /* the number of validators */
-    /* The numbers of peers that say that they have a later anchor, and that they have none. */
+    /* Of the peers that have answered, `n_ahead` have a later anchor than this node, and `n_level`
+     * have the same or an earlier one. */
     uint32_t n_ahead, n_level;
-    bool knows_ledger; /* consensus has named its newest anchor */
+    bool knows_ledger; /* the consensus service has reported the ledger's newest anchor */
     bool is_empty;     /* this node has neither records nor an anchor */
 };
 
@@ -30,7 +31,7 @@ enum start_verdict {
     START_UNSURE,    /* too few peers have answered, so reads wait */
     START_BEHIND,    /* more than f are ahead, so reads wait until the state is fetched */
     START_ASSUMED,   /* the time is up, so reads go on while the node keeps asking */
-    START_CONFIRMED, /* a quorum has no later anchor; this verdict is final */
+    START_CONFIRMED, /* a quorum, counting this node, has no later anchor; final */
 };
 
 /* It starts zeroed. */
