@@ -17,23 +17,26 @@
 #define DETAIL_BYTES_MAX (LARGE_JSON_BYTES_MAX + 1u)
 /* A larger request is not timed, because its time would measure bandwidth and not distance. */
 #define TIMED_BYTES_MAX (16u * KIB)
-/* The request number of the library's own query for the validators. Callers may not use it. */
+/* The request number of the validator poll (client_follow). Callers may not use it. */
 #define FOLLOW_REQUEST UINT64_MAX
 
 struct apm2_client {
-    struct apm2_leases leases; /* belongs to the last reply */
-    struct typed_reply typed;  /* belongs to the last reply */
+    /* The last reply points to these two, so it is valid only until the next reply is read. */
+    struct apm2_leases leases;
+    struct typed_reply typed;
     struct apm2_cluster *cluster;
     struct io_socket *socket;
     struct client_traffic traffic;
-    uint64_t timed_request, timed_ms; /* only one request is timed at a time; 0 ms: none is */
+    /* The one request whose round trip is being measured, and when it was sent (0: there is
+     * none).. */
+    uint64_t timed_request, timed_ms;
     struct validator_poll poll;
-    struct hash chain;
+    struct hash chain; /* identifies the cluster */
     bool is_signed_in;
     struct key actor;
-    struct sig proof;
-    uint8_t *out; /* the message that is being encoded */
-    char *detail; /* the text of the last reply, ended with a 0 */
+    struct sig proof; /* the actor's signature that signs this connection in */
+    uint8_t *out;     /* the message that is being encoded */
+    char *detail;     /* the text of the last reply, ended with a 0 */
     char error[ID_BYTES_MAX + 1];
     struct blobs batch; /* the messages of the last frame, if it was a batch */
     size_t batch_cursor;
@@ -110,8 +113,8 @@ void apm2_client_close(struct apm2_client **client)
     *client = nullptr;
 }
 
-static bool transmit(struct apm2_client *client, enum wire_id id, const void *message,
-                     struct apm2_error_detail *ret_detail)
+static bool encode_and_send(struct apm2_client *client, enum wire_id id, const void *message,
+                            struct apm2_error_detail *ret_detail)
 {
     if (cluster_is_inherited(client->cluster))
         return apm2_fail_forked(ret_detail);
@@ -121,17 +124,21 @@ static bool transmit(struct apm2_client *client, enum wire_id id, const void *me
     struct client_traffic *traffic = &client->traffic;
     traffic_note_sending(traffic, client->socket, size);
     if (!io_send(client->socket, span_of(client->out, size))) {
+        /* The socket is disconnected or full, so stop the timers. If traffic_note_sending has added
+         * this frame to a running upload, take it out again. */
         client->timed_ms = traffic->unanswered_ms = 0;
         traffic->upload.to -= traffic->upload.to > traffic->upload.at ? size : 0;
         return apm2_fail(ret_detail, APM_ERR_BUSY, nullptr);
     }
+    /* A healthy node may stay silent after these two messages, so they make no reply overdue. */
     if (traffic->unanswered_ms == 0 && id != WIRE_await_outcome && id != WIRE_line_test)
         traffic->unanswered_ms = io_now_ms();
     traffic->unanswered_bytes += size;
     return true;
 }
 
-/* A repeated request is not timed, because the reply could belong to either copy. */
+/* Starts to measure this request's round trip, unless a recent request is still being measured. A
+ * repetition cancels the measurement, because the reply could belong to either transmission. */
 static void start_timing(struct apm2_client *client, uint64_t request)
 {
     uint64_t now_ms = io_now_ms();
@@ -144,7 +151,8 @@ static void start_timing(struct apm2_client *client, uint64_t request)
     }
 }
 
-/* Only a success or BUSY counts as a sample. A node may wait for a quorum before other refusals. */
+/* Only a success or BUSY gives a sample of the round trip, because a node may wait for a quorum
+ * before it sends any other error. */
 static void stop_timing(struct apm2_client *client, const struct apm2_reply *reply)
 {
     if (client->timed_ms == 0 || client->timed_request != reply->request)
@@ -155,8 +163,9 @@ static void stop_timing(struct apm2_client *client, const struct apm2_reply *rep
     client->timed_ms = 0;
 }
 
-/* A query that carries a proof may be too large for the signed message `read`. Anybody may send
- * such a query, so it goes unsigned. */
+/* Sends the query as the actor (message `read`) if the client has signed in, and otherwise
+ * anonymously (message `query`). The arguments of a query for AUDIENCE_PROVER can be too large for
+ * `read`. Anybody may send such a query, so it then goes anonymously too. */
 static bool send_query(struct apm2_client *client, const struct wire_query *query,
                        struct apm2_error_detail *ret_detail)
 {
@@ -165,12 +174,13 @@ static bool send_query(struct apm2_client *client, const struct wire_query *quer
 
     if (!client->is_signed_in || (query->args.size > READ_ARGS_BYTES_MAX &&
                                   query_audience(query_named(query->verb)) == AUDIENCE_PROVER))
-        return transmit(client, WIRE_query, query, ret_detail);
-    return transmit(client, WIRE_read, &read, ret_detail);
+        return encode_and_send(client, WIRE_query, query, ret_detail);
+    return encode_and_send(client, WIRE_read, &read, ret_detail);
 }
 
-/* The functions that send call this first, so that the list of validators arrives before the reply
- * that the caller waits for. */
+/* Every function that sends a caller's request calls this first, so that news of the validators
+ * arrives before the reply that the caller waits for. A lone host is not polled, because its answer
+ * could not be verified without a genesis file. */
 void client_follow(struct apm2_client *client)
 {
     uint64_t now_ms = io_now_ms();
@@ -178,7 +188,10 @@ void client_follow(struct apm2_client *client)
 
     if (!validator_poll_is_due(&client->poll, now_ms) || client->cluster->is_lone_host)
         return;
-    /* Without "knows_rules", validators of 0.5.0 would begin an epoch to prove them (EPOCH 9). */
+    /* "after" is the newest epoch that the client knows, and "follow" asks the node to push new
+     * cards. Older clients misread the rules version in a genesis file of the compatible form, so
+     * validators of 0.5.0 start a new epoch just to announce that version (EPOCH 9). "knows_rules"
+     * tells them that this client needs no such announcement. */
     int size = snprintf(args, sizeof(args), "{\"after\":%llu%s%s}",
                         (unsigned long long)client->cluster->newest->members.set.epoch,
                         client->cluster->genesis->is_compatible_form ? ",\"knows_rules\":true" : "",
@@ -210,7 +223,7 @@ bool apm2_client_submit(struct apm2_client *client, uint64_t request,
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "request: this number is the library's own");
     client_follow(client);
-    bool is_sent = transmit(client, WIRE_submit, &submit, ret_detail);
+    bool is_sent = encode_and_send(client, WIRE_submit, &submit, ret_detail);
     if (is_sent && bundle->size <= TIMED_BYTES_MAX)
         start_timing(client, request);
     return is_sent;
@@ -222,7 +235,7 @@ bool client_submit_quietly(struct apm2_client *client, uint64_t request,
     const struct wire_submit_quietly submit = {request, span_of(bundle->bytes, bundle->size)};
 
     client_follow(client);
-    return transmit(client, WIRE_submit_quietly, &submit, ret_detail);
+    return encode_and_send(client, WIRE_submit_quietly, &submit, ret_detail);
 }
 
 bool client_await_outcome(struct apm2_client *client, uint64_t request,
@@ -232,12 +245,13 @@ bool client_await_outcome(struct apm2_client *client, uint64_t request,
 
     memcpy(message.bundle.b, bundle->id, sizeof(message.bundle.b));
     client_follow(client);
-    return transmit(client, WIRE_await_outcome, &message, nullptr);
+    return encode_and_send(client, WIRE_await_outcome, &message, nullptr);
 }
 
 /* Encodes as many of the bundles as fit into one batch, and returns their number. */
-static uint32_t stage(struct apm2_client *client, uint64_t first_request,
-                      const struct apm2_bundle *const *bundles, size_t n, struct span *ret_messages)
+static uint32_t encode_batch(struct apm2_client *client, uint64_t first_request,
+                             const struct apm2_bundle *const *bundles, size_t n,
+                             struct span *ret_messages)
 {
     uint32_t i = 0;
 
@@ -264,11 +278,11 @@ static size_t submit_some(struct apm2_client *client, uint64_t first_request,
     struct wire_batch batch = {{.items = messages}};
 
     if (n > 1)
-        batch.messages.n = stage(client, first_request, bundles, n, messages);
+        batch.messages.n = encode_batch(client, first_request, bundles, n, messages);
     if (batch.messages.n < 2)
         return apm2_client_submit(client, first_request, bundles[0], ret_detail) ? 1 : 0;
     client_follow(client);
-    return transmit(client, WIRE_batch, &batch, ret_detail) ? batch.messages.n : 0;
+    return encode_and_send(client, WIRE_batch, &batch, ret_detail) ? batch.messages.n : 0;
 }
 
 size_t apm2_client_submit_many(struct apm2_client *client, uint64_t first_request,
@@ -317,12 +331,12 @@ static bool send_typed(struct apm2_client *client, uint64_t request, struct type
         read.stream.request = request;
         read.stream.actor = client->actor;
         read.stream.proof = client->proof;
-        return transmit(client, WIRE_stream_request, &read.stream, ret_detail);
+        return encode_and_send(client, WIRE_stream_request, &read.stream, ret_detail);
     }
     read.page.request = request;
     read.page.actor = client->actor;
     read.page.proof = client->proof;
-    return transmit(client, WIRE_page_request, &read.page, ret_detail);
+    return encode_and_send(client, WIRE_page_request, &read.page, ret_detail);
 }
 
 bool client_read(struct apm2_client *client, uint64_t request, const struct typed_read *read,
@@ -348,21 +362,25 @@ bool client_report(struct apm2_client *client, uint64_t request, struct span rep
     const struct wire_observe_report message = {request, client->actor, client->proof, report};
 
     client_follow(client);
-    return transmit(client, WIRE_observe_report, &message, ret_detail);
+    return encode_and_send(client, WIRE_observe_report, &message, ret_detail);
 }
 
 void client_test_line(struct apm2_client *client, uint64_t request, size_t n_sent, size_t n_asked)
 {
     uint8_t *padding = mem_new(1, n_sent + 1);
 
-    if (n_sent == 0 || transmit(client, WIRE_line_filler,
-                                &(struct wire_line_filler){0, span_of(padding, n_sent)}, nullptr))
-        (void)transmit(client, WIRE_line_test, &(struct wire_line_test){request, n_asked}, nullptr);
+    if (n_sent == 0 ||
+        encode_and_send(client, WIRE_line_filler,
+                        &(struct wire_line_filler){0, span_of(padding, n_sent)}, nullptr))
+        (void)encode_and_send(client, WIRE_line_test, &(struct wire_line_test){request, n_asked},
+                              nullptr);
     free(padding);
 }
 
-static void keep_texts(struct apm2_client *client, struct span error, struct span detail,
-                       struct apm2_reply *reply)
+/* Copies the error name and the detail into the client, as strings for the reply to point to. It
+ * also ends the measurement of this request's round trip. */
+static void store_texts(struct apm2_client *client, struct span error, struct span detail,
+                        struct apm2_reply *reply)
 {
     /* The decoder has already limited the size of both texts. */
     (void)snprintf(client->error, sizeof(client->error), "%.*s", (int)error.size,
@@ -377,18 +395,18 @@ static void keep_texts(struct apm2_client *client, struct span error, struct spa
     stop_timing(client, reply);
 }
 
-static void take_submit_reply(struct apm2_client *client, const struct wire_submit_reply *got,
-                              struct apm2_reply *reply)
+static void decode_submit_reply(struct apm2_client *client, const struct wire_submit_reply *got,
+                                struct apm2_reply *reply)
 {
     reply->request = got->request;
     memcpy(reply->bundle, got->bundle.b, sizeof(reply->bundle));
-    keep_texts(client, got->error, got->detail, reply);
+    store_texts(client, got->error, got->detail, reply);
     make_printable(client->detail);
     reply->kind = apm_err_named(reply->error) == APM_OK ? APM2_ACCEPTED : APM2_REFUSED;
 }
 
-static void take_outcome(struct apm2_client *client, const struct wire_outcome *got,
-                         struct apm2_reply *reply)
+static void decode_outcome(struct apm2_client *client, const struct wire_outcome *got,
+                           struct apm2_reply *reply)
 {
     client->leases = (struct apm2_leases){.list = got->leases};
     reply->leases = &client->leases;
@@ -404,23 +422,23 @@ static void take_outcome(struct apm2_client *client, const struct wire_outcome *
     memcpy(reply->block, got->block.b, sizeof(reply->block));
 }
 
-/* Decodes one message. Returns false if it is not a reply for the caller: the library has used it
- * itself, or a newer or faulty node has sent something unknown. */
-static bool take(struct apm2_client *client, struct span bytes, struct apm2_reply *reply)
+/* Decodes one message. Returns false if it is not a reply for the caller: it answers a line test or
+ * the validator poll, or a newer or faulty node has sent something unknown. */
+static bool decode_reply(struct apm2_client *client, struct span bytes, struct apm2_reply *reply)
 {
     struct wire_message message;
 
     if (wire_decode(bytes, &message) != WIRE_OK)
         return false;
     if (message.id == WIRE_submit_reply) {
-        take_submit_reply(client, &message.submit_reply, reply);
+        decode_submit_reply(client, &message.submit_reply, reply);
         return true;
     }
     if (message.id == WIRE_line_filler)
         client->traffic.filler = (struct client_filler){
             message.line_filler.request, message.line_filler.padding.size, io_now_ms()};
     if (message.id == WIRE_outcome) {
-        take_outcome(client, &message.outcome, reply);
+        decode_outcome(client, &message.outcome, reply);
         return true;
     }
     if (typed_reply_of_message(&message, &client->typed) &&
@@ -436,7 +454,7 @@ static bool take(struct apm2_client *client, struct span bytes, struct apm2_repl
     if (message.id == WIRE_answer) {
         reply->kind = APM2_ANSWER;
         reply->request = message.answer.request;
-        keep_texts(client, message.answer.error, message.answer.body, reply);
+        store_texts(client, message.answer.error, message.answer.body, reply);
         if (reply->request != FOLLOW_REQUEST)
             return true;
         if (validator_poll_admit(&client->poll, message.answer.body.size))
@@ -478,14 +496,15 @@ bool apm2_client_next(struct apm2_client *client, struct apm2_reply *ret_reply)
 
     if (cluster_is_inherited(client->cluster))
         return false;
-    /* A faulty node could send other messages than replies without end, so the loop has a time
-     * limit. An honest node sends one now and then, so two are always read. */
+    /* A faulty node could send an endless stream of messages that are not replies, so the loop has
+     * a time limit. An honest node may put one such message, like the answer to the validator poll,
+     * before a reply, so the loop reads two messages even if the time is up. */
     for (uint32_t n_dropped = 0; n_dropped < 2 || io_now_ms() < until_ms; n_dropped++) {
         struct apm2_reply reply = {0};
         struct span bytes;
         if (!receive(client, &bytes))
             return false;
-        if (take(client, bytes, &reply)) {
+        if (decode_reply(client, bytes, &reply)) {
             *ret_reply = reply;
             return true;
         }

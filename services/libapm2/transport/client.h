@@ -11,12 +11,13 @@
 #include "services/libapm2/transport/validator_poll.h"
 #include "services/libapm2/transport/traffic.h"
 
-/* The data of a reply beyond its public fields. In an outcome, `list` has a blob for each event. */
+/* The private part of a struct apm2_reply. Despite its name, it carries more than leases. An
+ * outcome uses `list`, and the answer to a typed read uses `typed`. */
 struct apm2_leases {
-    struct blobs list;
+    struct blobs list; /* for each event, an encoded lease, revision or note, or nothing */
     const struct typed_reply *typed; /* the answer to a typed read; nullptr: the answer is JSON */
-    uint32_t first; /* the event whose blob is at `cursor`; earlier ones cannot be read */
-    size_t cursor;
+    uint32_t first; /* the event whose entry is at `cursor`; earlier ones cannot be read */
+    size_t cursor;  /* a byte offset in `list` */
 };
 
 /* Advances `first` by one event, so that reading all events in order takes linear time. */
@@ -38,7 +39,9 @@ void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, 
 #define CLIENT_TURN_MS 2u
 
 struct client_options {
-    bool is_observed; /* as in struct client_target; the node then also pushes new cards */
+    /* Makes io_status report the connection's state, and asks the node to send a validator's new
+     * card (address and keys) as soon as it has one. */
+    bool is_observed;
     const struct apm2_key *key; /* the client signs in with it, unless it is nullptr */
 };
 
@@ -49,11 +52,13 @@ bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_opti
 bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
                     struct client_options options, struct apm2_client **ret_client,
                     struct apm2_error_detail *ret_detail);
-/* Asks the node who the validators are, if the client's validator_poll is due. */
+/* Sends the validator poll, which asks the node who the validators are, if that poll is due.
+ * apm2_client_next passes the answer to the cluster handle, and not to the caller. */
 void client_follow(struct apm2_client *client);
 struct validator_poll *client_validator_poll(struct apm2_client *client);
-/* These send the messages submit_quietly (the node replies only with the outcome or a refusal) and
- * await_outcome (which names the bundle by its id). They return false if nothing was sent. */
+/* client_submit_quietly sends a bundle without asking for an acceptance: the node replies only with
+ * the outcome or a refusal. client_await_outcome asks for the outcome, and sends only the bundle's
+ * id. Both return false if nothing was sent. */
 bool client_submit_quietly(struct apm2_client *client, uint64_t request,
                            const struct apm2_bundle *bundle, struct apm2_error_detail *ret_detail);
 bool client_await_outcome(struct apm2_client *client, uint64_t request,
@@ -61,11 +66,12 @@ bool client_await_outcome(struct apm2_client *client, uint64_t request,
 struct io_socket *client_socket(const struct apm2_client *client);
 
 struct client_traffic *client_traffic(struct apm2_client *client);
-/* Starts a bandwidth test (line.h): sends `n_sent` bytes of padding, and asks for `n_asked`. The
- * answer is recorded in the `filler` of the client's traffic. */
+/* Starts a line test (line.h): sends `n_sent` bytes of padding, and asks the node for `n_asked`
+ * bytes. The node's padding is recorded in client_traffic(client)->filler. */
 void client_test_line(struct apm2_client *client, uint64_t request, size_t n_sent, size_t n_asked);
 
-/* Like apm2_client_query. The read goes as a typed message if the node is known to take those. */
+/* Like apm2_client_query. The read goes as a typed message if the client has signed in and the read
+ * has no `within` prefix, which only JSON can express. Otherwise it goes as a JSON query. */
 bool client_read(struct apm2_client *client, uint64_t request, const struct typed_read *read,
                  struct apm2_error_detail *ret_detail);
 /* Like apm2_client_query, but sends a signed report. The client must have signed in. */

@@ -2,7 +2,8 @@
  * validators. discovery.h describes the states. */
 #include "services/libapm2/transport/discovery.h"
 
-/* The time for the handshake and the answers. What was proved until then is kept, so the next
+/* The handshake and the answers together may take ASK_MS plus ASK_ROUND_TRIPS round trips, and at
+ * most ASK_MAX_MS. The cluster handle keeps the epochs that were proved until then, so the next
  * discovery continues from there. */
 constexpr unsigned ASK_MS = 3000;
 constexpr unsigned ASK_ROUND_TRIPS = 12;
@@ -38,6 +39,8 @@ bool discovery_is_running(const struct discovery *discovery)
     return discovery->greeting != nullptr || discovery->client != nullptr;
 }
 
+/* Records the finding. The discovery goes on only if the greeting comes from this cluster and names
+ * another key or port than the card, because the link is already dialling the card's own. */
 static void take_greeting(struct discovery *discovery, struct apm2_cluster *cluster,
                           const struct greeting *greeting)
 {
@@ -59,8 +62,10 @@ static void take_greeting(struct discovery *discovery, struct apm2_cluster *clus
     discovery_ask(discovery, cluster, target);
 }
 
-/* The client itself passes the answer to the cluster handle. The discovery also ends if the node
- * sends anything else. */
+/* Reads from the node, and sends the next poll if one is due. apm2_client_next passes the answers
+ * to the cluster handle. Returns true if the node has answered in full, the connection has failed,
+ * or the time is up. It also returns true if the node has sent anything else: either a reply to no
+ * request, or a frame that has reset `unanswered_ms` without answering the poll. */
 static bool has_finished(struct discovery *discovery)
 {
     const struct validator_poll *poll = client_validator_poll(discovery->client);

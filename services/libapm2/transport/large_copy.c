@@ -4,8 +4,9 @@
 
 #include "services/libapm2/base/peer_set.h"
 
-/* The time for the nodes to answer. The allowance for a round trip is added to it. */
+/* Each extension of the wait gives the nodes this time, plus the link's allowance, to reply. */
 constexpr unsigned ANSWER_MS = 2000;
+/* Once the copy has arrived, all peers are asked by id at this interval. */
 constexpr unsigned ROUND_MS = 500;
 
 static void extend_wait(struct large_copy *copy)
@@ -25,8 +26,9 @@ void large_copy_sent(struct large_copy *copy, const struct link *link, uint64_t 
     extend_wait(copy);
 }
 
-/* Once the node that got the copy has sent the outcome, the other nodes get as much time again as
- * the bundle has taken so far. */
+/* The wait is extended when the copy's receiver first accepts it, and whenever f + 1 peers have
+ * accepted the bundle anew. A refusal or an expiry from the receiver ends the wait. After the
+ * receiver's outcome, the wait lasts at most as long again as the bundle has taken so far. */
 void large_copy_hear(struct large_copy *copy, const struct link *from,
                      const struct apm2_reply *reply, uint32_t n_needed)
 {
@@ -49,6 +51,8 @@ bool large_copy_is_awaited(struct large_copy *copy)
 {
     const struct link *link = copy->link;
 
+    /* Waiting is pointless if the connection has broken since the copy was sent, or if the copy is
+     * still being uploaded to a node that is much slower than another. */
     if (link == nullptr || !link_is_up(link) || link->changed_ms > copy->sent_ms ||
         (link->is_outpaced && link->up.is_moving && !copy->has_arrived))
         return false;
@@ -58,8 +62,8 @@ bool large_copy_is_awaited(struct large_copy *copy)
     return io_now_ms() < copy->until_ms;
 }
 
-/* During the upload each node is asked only once, because it will then send the outcome by
- * itself. */
+/* During the upload each other node is asked only once, because a node that was asked sends the
+ * outcome as soon as it has one. */
 bool large_copy_asks(struct large_copy *copy, const struct link *link)
 {
     if (copy->has_arrived && io_now_ms() >= copy->round_ms) {

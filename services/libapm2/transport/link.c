@@ -9,31 +9,38 @@
 constexpr unsigned REFUSED_MS = 1500;
 constexpr unsigned DIALING_MS = 2000;
 constexpr unsigned HANDSHAKING_MS = 3000;
+/* The shortest and the longest interval at which the state of a link that is down is read. */
 constexpr unsigned OBSERVE_MIN_MS = 5;
 constexpr unsigned OBSERVE_MAX_MS = 250;
-/* A connection that owes an answer for this long is replaced, because a proxy may acknowledge bytes
- * and drop them, and libzmq stops dialling after some errors. */
+/* A connection on which no reply has come for this long is replaced, because a proxy may
+ * acknowledge bytes and then drop them. The time doubles with each such replacement. */
 constexpr unsigned STALLED_MS = 10000;
 constexpr unsigned STALLED_MAX_MS = 40000;
 /* A link that was heard within this time is not probed. */
 constexpr unsigned QUIET_MS = 1000;
 /* The time from a probe until a trial connection is opened, and between two trials. */
 constexpr unsigned TRIAL_AFTER_MS = 300;
+/* Timeouts leave time to upload the unanswered requests at this rate, which is 64 kbit/s. */
 constexpr unsigned SLOWEST_BYTES_PER_MS = 8;
+/* A link that stays down this long gets a new socket: libzmq stops dialling after some errors. */
 constexpr unsigned ABANDONED_MS = 15000;
+/* The range of the backoff during which a link stays closed because its node is at its limit. */
 constexpr unsigned CLOSED_MIN_MS = 1000;
 constexpr unsigned CLOSED_MAX_MS = 8000;
-/* A node without a quorum takes 2 s to say so. */
+/* link_trouble does not report a shorter silence, because a node without a quorum takes 2 s to say
+ * so. */
 constexpr unsigned ANSWERING_MS = 2500;
-constexpr unsigned MUTE_MS = 6000;
+constexpr unsigned MUTE_MS = 6000; /* see link_is_mute */
 /* Round trips that differ by less count as equal, such as those between the zones of one region. */
 constexpr unsigned NEAR_US = 2000;
-/* The urgent connection is opened when a transfer has lasted CLOGGED_MS. It is also used in the
- * pauses between transfers, and is closed some time after the last one. */
+/* A link is clogged when a transfer has lasted CLOGGED_MS. The other two times count from the last
+ * moment at which it was clogged: how long urgent requests still use the urgent connection, and how
+ * long that connection stays open. */
 constexpr unsigned CLOGGED_MS = 300;
 constexpr unsigned URGENT_CLIENT_USED_MS = 3000;
 constexpr unsigned URGENT_CLIENT_KEPT_MS = 20000;
 
+/* Hashes the address, port and key on the node's current card. Returns zeros if it has no card. */
 static struct hash endpoint_of(const struct link *link)
 {
     const struct membership *members = &link->cluster->members;
@@ -140,6 +147,7 @@ bool link_is_distant(const struct link *link)
     return link->status.distance_us > NEAR_US;
 }
 
+/* The other node's distance has to be greater by more than half, and by more than NEAR_US. */
 bool link_is_much_nearer(const struct link *link, const struct link *other)
 {
     const uint64_t us = link->status.distance_us;
@@ -186,6 +194,7 @@ uint64_t link_maintain_urgent_client(struct link *link, bool keeps_leases, uint6
         link->clogged_ms = now_ms;
     if (link->urgent_client != nullptr) {
         const uint64_t owed_ms = client_traffic(link->urgent_client)->unanswered_ms;
+        /* Close it if it is no longer needed, or if it has become mute. */
         if (now_ms >= link->clogged_ms + URGENT_CLIENT_KEPT_MS ||
             (owed_ms != 0 && now_ms >= owed_ms + MUTE_MS + allowance_ms(link)))
             apm2_client_close(&link->urgent_client);
@@ -207,6 +216,11 @@ struct apm2_client *link_urgent_client(const struct link *link)
 
 /* ---- dead connections ---- */
 
+/* True if the connection should be replaced. A link that is down is dead after ABANDONED_MS without
+ * activity, unless its handshake is running or a new socket would fail in the same way (unknown
+ * host name, connection refused). A link that is up is dead if a reply is overdue and no transfer
+ * explains that. The time for the reply counts from when the slowest line would have uploaded the
+ * requests, or from when the link was last clogged. */
 static bool is_dead(const struct link *link, uint64_t now_ms)
 {
     const struct client_traffic *traffic = client_traffic(link->client);
@@ -237,9 +251,10 @@ void link_probe(struct link *link)
     client_follow(link->client);
 }
 
-/* Runs the trial connection of a probe. Returns true if the node answers there while the link
- * itself stays silent. */
-static bool is_bypassed(struct link *link, uint64_t now_ms)
+/* Advances a probe. Returns true if the node answers on the trial connection while the link's own
+ * connection stays silent. A trial starts once the probe's query could have been uploaded and
+ * answered, and is repeated until the node answers on one of the two. */
+static bool has_probe_failed(struct link *link, uint64_t now_ms)
 {
     const struct membership *members = &link->cluster->members;
     const struct client_traffic *traffic = client_traffic(link->client);
@@ -251,7 +266,8 @@ static bool is_bypassed(struct link *link, uint64_t now_ms)
         end_probe(link);
         return false;
     }
-    /* A node that was only stalled answers on both connections, in any order, so wait a little. */
+    /* A node that was only paused answers on both connections, in any order, so the link's own
+     * connection gets a little more time. */
     if (trial->was_answered)
         return now_ms >= trial->ended_ms + TRIAL_AFTER_MS + allowance_ms(link);
     if (!discovery_is_running(trial) &&
@@ -264,10 +280,11 @@ static bool is_bypassed(struct link *link, uint64_t now_ms)
 
 uint64_t link_maintain(struct link *link, uint64_t now_ms)
 {
-    link->was_replaced = link->probed_ms != 0 && is_bypassed(link, now_ms);
+    link->was_replaced = link->probed_ms != 0 && has_probe_failed(link, now_ms);
     if (link->client != nullptr && link->closed_until_ms != 0) {
         link_close(link);
     } else if (link->client != nullptr && (link->was_replaced || is_dead(link, now_ms))) {
+        /* A link that was already down keeps the time at which it went down. */
         uint64_t down_ms = link_is_up(link) ? 0 : link->changed_ms;
         link->n_stalls += link_is_up(link);
         link_close(link);
@@ -278,11 +295,13 @@ uint64_t link_maintain(struct link *link, uint64_t now_ms)
         return now_ms + DISCOVERY_POLL_MS;
     if (link->client == nullptr || link_is_up(link))
         return CLOCK_NEVER;
+    /* The interval grows by a sixteenth of the time for which the link has been down. */
     return now_ms + min_u64(OBSERVE_MIN_MS + (io_now_ms() - link->changed_ms) / 16, OBSERVE_MAX_MS);
 }
 
-/* A client that is refused for the connection limit closes its connection for a while, unless it
- * holds leases. Otherwise the node would disconnect other clients, which would all reconnect. */
+/* If the node is at its limit of connections, this sets `closed_until_ms`, and link_maintain closes
+ * the link. Otherwise the node would disconnect other programs, which would all reconnect. A holder
+ * of leases keeps its connection. */
 void link_hear(struct link *link, const struct apm2_reply *reply)
 {
     struct apm2_error_detail why;
@@ -315,8 +334,8 @@ bool link_is_out_of_reach(const struct link *link)
     return !link_is_up(link) && link->changed_ms != 0 && io_now_ms() >= link->changed_ms + limit_ms;
 }
 
-/* A node at its limit also closes connections during the handshake, so the flag holds in every
- * state but CONNECTION_REFUSED. */
+/* A node at its limit also closes connections during the handshake, so the flag stays valid while
+ * the link is down. Only CONNECTION_REFUSED overrides it, because then nothing listens there. */
 bool link_is_over_limit(const struct link *link)
 {
     return link->is_over_limit && link->status.state != CONNECTION_REFUSED;
@@ -367,6 +386,7 @@ uint64_t link_silence_ms(const struct link *link)
                                  max_u64(link->changed_ms, link->clogged_ms));
 }
 
+/* True if the node owes no reply, or has sent something recently. */
 static bool is_answering(const struct link *link)
 {
     const struct client_traffic *traffic = client_traffic(link->client);

@@ -32,6 +32,7 @@ struct hash opinion_of_refusal(const struct apm2_reply *reply)
     bool has_expired = reply->kind == APM2_OUTCOME ||
                        refusal_decode(reply->error, reply->detail).outcome == OUTCOME_EXPIRED;
 
+    /* An expiry hashes no parts, so all expiries are equal. */
     return hash_tagged("apm2/refusal/1", parts, has_expired ? 0 : N_ELEMENTS(parts));
 }
 
@@ -40,5 +41,7 @@ uint32_t opinion_of_cause(const struct apm2_reply *reply)
     const struct refusal refusal = refusal_decode(reply->error, reply->detail);
     const enum outcome outcome = reply->kind == APM2_OUTCOME ? OUTCOME_EXPIRED : refusal.outcome;
 
+    /* OUTCOME_APPLIED means that the refusal names no outcome code. Outcome codes are numbered
+     * after the values of enum apm_err, so that the two sets cannot collide. */
     return outcome != OUTCOME_APPLIED ? APM_ERR_END + (uint32_t)outcome : (uint32_t)refusal.err;
 }

@@ -8,34 +8,35 @@
 #include "services/libapm2/transport/panel.h"
 #include "common/pure/governance/rules.h"
 
-/* The pauses before another attempt at a node that is not connected, or is busy. */
+/* The pause before another attempt to send: CONNECT_MS if the link has just been opened, ABSENT_MS
+ * otherwise, and a backoff from BUSY_MS after a transient refusal. */
 constexpr unsigned CONNECT_MS = 5;
 constexpr unsigned ABSENT_MS = 50;
 constexpr unsigned BUSY_MS = 50;
 constexpr unsigned BUSY_MAX_MS = 1000;
-/* The next four times get the allowance for a round trip added. This one runs from the first
- * outcome or refusal until all peers are asked. */
+/* The allowance is added to ROUND_MS, SILENT_MS, UNACCEPTED_MS and REPEAT_MS. The first round
+ * begins ROUND_MS after the first outcome or refusal, and later ones back off from there. */
 constexpr unsigned ROUND_MS = 400;
 constexpr unsigned ROUND_MAX_MS = 6400;
 /* How long the first peer may take for the outcome of its oldest bundle before others are asked. */
 constexpr unsigned SILENT_MS = 2000;
-/* How long the first peer may take to accept a renewal before others are asked. */
+/* How long the first peer may take to accept an urgent bundle before others are asked. */
 constexpr unsigned UNACCEPTED_MS = 400;
-/* When a node gets a bundle again that it should still have, in case it has restarted unnoticed. */
+/* A peer that owes a result gets the bundle again after this backoff, in case it has restarted
+ * unnoticed. The time to upload the bundle at REPEAT_BYTES_PER_MS (512 kbit/s) is added. */
 constexpr unsigned REPEAT_MS = 1500;
 constexpr unsigned REPEAT_MAX_MS = 12000;
 constexpr unsigned REPEAT_BYTES_PER_MS = 64;
-/* Usually f other peers are asked at once for a bundle's outcome, by its id. After the first peer's
- * outcome they get AWAIT_MS plus the time taken so far. Then 2f peers get the whole bundle. */
+/* After the first peer's outcome, the peers that were asked by id get AWAIT_MS plus the time that
+ * the bundle has taken so far, at most AWAIT_MAX_MS. Then 2f peers get the whole bundle. */
 constexpr unsigned AWAIT_MS = 5;
 constexpr unsigned AWAIT_MAX_MS = 50;
-/* While outcomes take less than half of this time, bundles are sent without asking for an
- * acceptance. A bundle that has no outcome after this time is sent again in the usual way. */
+/* A bundle is sent quietly (panel.h) if the previous outcome took less than half of this time. If
+ * it has no outcome after this time, it is sent again with a request for an acceptance. */
 constexpr unsigned QUIET_MS = 200;
 #define QUIET_BYTES_MAX (32u * KIB)
-/* A distant client sends the whole bundle to 2f other peers without waiting, because a second
- * attempt would take long. A short delay lets the first peer forward it before those copies
- * arrive. */
+/* From this distance on, the program counts as distant (panel.h). It delays the early copies by an
+ * eighth of the distance, so that the first peer can forward the bundle before they arrive. */
 constexpr unsigned DISTANT_MS = 100;
 #define DISTANT_BYTES_MAX (8u * KIB)
 
@@ -124,6 +125,7 @@ static bool send_to(struct apm2_panel *panel, const struct panel_request *reques
     if (urgent_client != nullptr && transmit(urgent_client, request, is_quiet, nullptr))
         return true;
     bool is_sent = transmit(link->client, request, is_quiet, ret_detail);
+    /* If the result contradicts the link's recorded state, that state may be out of date. */
     if (is_sent != link_is_up(link) && !cluster_is_inherited(link->cluster))
         panel->peers.n_connects += link_observe(link);
     return is_sent;
@@ -169,20 +171,20 @@ static void note_sent(const struct apm2_panel *panel, struct pending *pending, u
     peer->ask_ms = CLOCK_NEVER;
 }
 
+/* Returns the usual 2f + 1 peers, without the first and those that were asked early. */
 static uint64_t other_peers(const struct apm2_panel *panel, const struct pending *pending)
 {
     return peer_table_usual(&panel->peers) & ~peer_bit(pending->first) & ~pending->sent_early;
 }
 
-/* The shortcut asks f peers by the bundle's id. A renewal does not take it, because it has to reach
- * more nodes sooner. */
+/* An urgent bundle takes no shortcut (panel.h), because it has to reach more nodes sooner. */
 static bool has_shortcut(const struct apm2_panel *panel, const struct panel_request *request)
 {
     return request->may_take_shortcut && request->bundle != nullptr && !request->is_urgent &&
            panel->peers.n_needed > 1;
 }
 
-/* True if the node was among the f + 1 that confirmed the last outcome. */
+/* True if the node had sent its outcome when the last bundle was settled, and is not doubted. */
 static bool has_confirmed_last(const struct link *link)
 {
     const struct apm2_cluster *cluster = link->cluster;
@@ -192,7 +194,8 @@ static bool has_confirmed_last(const struct link *link)
            !cluster->is_doubted[place];
 }
 
-static void await_at_last_confirmers(const struct apm2_panel *panel, struct pending *pending)
+/* The shortcut: asks up to f such nodes for the outcome by the bundle's id. */
+static void ask_last_confirmers(const struct apm2_panel *panel, struct pending *pending)
 {
     const struct peer_table *peers = &panel->peers;
     const uint64_t first = peer_bit(pending->first);
@@ -226,24 +229,25 @@ static struct pending *add_pending(struct apm2_panel *panel, const struct panel_
         pending_ask(pending, other_peers(panel, pending),
                     io_now_ms() + panel->peers.distance_ms / 8);
     else if (has_shortcut(panel, request))
-        await_at_last_confirmers(panel, pending);
+        ask_last_confirmers(panel, pending);
     return pending;
 }
 
-/* Schedules the bundle for the other peers among the usual 2f + 1. */
+/* Schedules copies for the other peers. They are due at once, unless the first peer has sent its
+ * outcome and a peer that was asked by id may be about to confirm it. */
 static void spread(const struct apm2_panel *panel, struct pending *pending)
 {
     const uint64_t now_ms = io_now_ms();
-    const bool is_awaited = (pending->sent_early & pending->sent_id_only) != 0 &&
-                            pending->opinions[pending->first].has_answered;
+    const bool may_confirm = (pending->sent_early & pending->sent_id_only) != 0 &&
+                             pending->opinions[pending->first].has_answered;
 
     if (pending->is_spread)
         return;
     pending->is_spread = true;
     pending->sent_early &= ~pending->sent_id_only;
     pending_ask(pending, other_peers(panel, pending),
-                is_awaited ? now_ms + min_u64(AWAIT_MS + now_ms - pending->began_ms, AWAIT_MAX_MS)
-                           : 0);
+                may_confirm ? now_ms + min_u64(AWAIT_MS + now_ms - pending->began_ms, AWAIT_MAX_MS)
+                            : 0);
 }
 
 bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
@@ -258,7 +262,7 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
 
     if (!is_deferred && !send_to(panel, request, is_quiet, ret_detail))
         return false;
-    if (panel->peers.n_needed == 1)
+    if (panel->peers.n_needed == 1) /* one reply suffices, so there is nothing to track */
         return true;
     if (pending == nullptr)
         pending = add_pending(panel, request);
@@ -266,6 +270,7 @@ bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
         pending->peers[request->peer].n_owed++;
         return true;
     }
+    /* After a failover, the new first peer's acceptance sets the time to spread anew. */
     if (pending->first != request->peer)
         pending->spread_ms = CLOCK_NEVER;
     pending->first = request->peer;
@@ -287,6 +292,8 @@ bool apm2_panel_submit(struct apm2_panel *panel, uint64_t request, const struct 
                       ret_detail);
 }
 
+/* Sends the bundle to peer `i`, or sets its `ask_ms` to a later time if that is not possible
+ * yet. */
 static void ask_peer(struct apm2_panel *panel, struct pending *pending, uint32_t i, uint64_t now_ms)
 {
     const struct panel_request request = {.number = pending->request.key,
@@ -313,8 +320,8 @@ static void ask_peer(struct apm2_panel *panel, struct pending *pending, uint32_t
         pending->sent_early |= peer_bit(i);
 }
 
-/* Asks all peers again, because some are silent, or honest ones have answered at different
- * heights. */
+/* Asks all peers again, because some are silent, or honest ones have answered at different heights.
+ * backoff_ms may halve its pause, so ROUND_MS / 2 keeps the total at ROUND_MS or more. */
 static void begin_round(const struct apm2_panel *panel, struct pending *pending, uint64_t now_ms)
 {
     pending_ask(pending, UINT64_MAX, now_ms);
@@ -328,7 +335,8 @@ static uint64_t silent_ms(const struct apm2_panel *panel)
     return SILENT_MS + panel->peers.allowance_ms;
 }
 
-/* The first peer is not late while it is still reporting the outcomes of older bundles. */
+/* Spreads a bundle whose outcome is overdue. An accepted bundle gets more time while the first peer
+ * is still reporting the outcomes of older bundles, because it is queued behind those. */
 static void spread_unless_queued(const struct apm2_panel *panel, struct pending *pending,
                                  uint64_t now_ms)
 {
@@ -341,8 +349,8 @@ static void spread_unless_queued(const struct apm2_panel *panel, struct pending 
     spread(panel, pending);
 }
 
-/* The first peer is not late while a large copy is in transit. */
-static void watch_copy(struct apm2_panel *panel, struct pending *pending, uint64_t now_ms)
+/* While a large copy is awaited, postpones the spread and asks the peers by id instead. */
+static void check_large_copy(struct apm2_panel *panel, struct pending *pending, uint64_t now_ms)
 {
     pending->watch_ms = CLOCK_NEVER;
     if (!awaits_copy(panel, pending))
@@ -362,7 +370,7 @@ static void ask_due(struct apm2_panel *panel)
     for (struct pending *pending;
          (pending = pending_take_due(&panel->pending, now_ms)) != nullptr;) {
         if (now_ms >= pending->watch_ms)
-            watch_copy(panel, pending, now_ms);
+            check_large_copy(panel, pending, now_ms);
         if (!pending->is_spread && now_ms >= pending->spread_ms)
             spread_unless_queued(panel, pending, now_ms);
         if (now_ms >= pending->round_ms)
@@ -376,6 +384,7 @@ static void ask_due(struct apm2_panel *panel)
 
 /* ---- receiving ---- */
 
+/* Notes who has answered, for the next shortcut, and doubts those that contradict peer `which`. */
 static void record_confirmers(const struct apm2_panel *panel, const struct pending *pending,
                               uint32_t which)
 {
@@ -390,6 +399,7 @@ static void record_confirmers(const struct apm2_panel *panel, const struct pendi
     }
 }
 
+/* Seeks confirmation of an outcome or refusal: spreads the bundle, and schedules the rounds. */
 static void ask_others(const struct apm2_panel *panel, struct pending *pending)
 {
     if (pending->round_ms == CLOCK_NEVER)
@@ -421,8 +431,9 @@ static bool hear_outcome(struct apm2_panel *panel, struct pending *pending, uint
     return true;
 }
 
-/* Returns true if the caller gets the refusal. A transient one, such as BUSY, needs no confirmation
- * if it comes from the first peer. Any other peer is asked again later. */
+/* Returns true if the caller gets the refusal. A permanent refusal needs confirmation, except under
+ * REFUSAL_OF_FIRST. Other refusals, such as BUSY, go to the caller only from the first peer. Any
+ * other peer is asked again later, if the bundle has been spread. */
 static bool hear_refusal(const struct apm2_panel *panel, struct pending *pending, uint32_t peer,
                          const struct apm2_reply *reply)
 {
@@ -445,6 +456,8 @@ static bool hear_refusal(const struct apm2_panel *panel, struct pending *pending
     return false;
 }
 
+/* Only the first peer's acceptance goes to the caller. It starts the time for the outcome, which a
+ * repeated acceptance does not extend. */
 static bool hear_acceptance(const struct apm2_panel *panel, struct pending *pending, uint32_t peer)
 {
     bool is_repeat = peer_set_has(pending->acceptors, peer) && pending->spread_ms != CLOCK_NEVER;
@@ -459,15 +472,16 @@ static bool hear_acceptance(const struct apm2_panel *panel, struct pending *pend
 static bool hear_of_bundle(struct apm2_panel *panel, struct pending *pending, uint32_t peer,
                            const struct apm2_reply *reply)
 {
-    /* Otherwise it has expired. */
+    /* An outcome of height 0 says that the bundle has expired, and is handled as a refusal. */
     bool is_ordered = reply->kind == APM2_OUTCOME && reply->height != 0;
 
     if (reply->kind == APM2_ACCEPTED)
         return hear_acceptance(panel, pending, peer);
     pending->peers[peer].sent_ms = 0;
     pending->peers[peer].ask_ms = CLOCK_NEVER;
-    /* A reply to an early copy is only stored. The outcome waits for the first peer, so that this
-     * node is never behind what its client knows. A renewal cannot afford that wait. */
+    /* The result of a peer that was asked early does not go to the caller yet; an outcome is
+     * stored. Waiting for the first peer ensures that it has executed every bundle whose outcome
+     * the caller knows. An urgent bundle cannot afford that wait. */
     if (!pending->is_spread && peer_set_has(pending->sent_early, peer) &&
         !(is_ordered && pending->is_urgent)) {
         if (is_ordered)
@@ -480,7 +494,7 @@ static bool hear_of_bundle(struct apm2_panel *panel, struct pending *pending, ui
 }
 
 /* Returns true if the reply goes to the caller. */
-static bool take(struct apm2_panel *panel, struct link *link, struct apm2_reply *reply)
+static bool hear_reply(struct apm2_panel *panel, struct link *link, struct apm2_reply *reply)
 {
     struct pending *pending = pending_find(&panel->pending, reply->request);
 
@@ -500,12 +514,12 @@ static bool take(struct apm2_panel *panel, struct link *link, struct apm2_reply 
     }
     reply_resolve_pruned(reply, pending->signed_ms);
     large_copy_hear(&pending->copy, link, reply, panel->peers.n_needed);
-    bool has_answered = hear_of_bundle(panel, pending, link->peer, reply);
-    /* It is gone if the peers have agreed. */
+    bool is_for_caller = hear_of_bundle(panel, pending, link->peer, reply);
+    /* hear_outcome has freed the request if the peers have agreed. */
     pending = pending_find(&panel->pending, reply->request);
     if (pending != nullptr)
         pending_schedule(&panel->pending, pending);
-    return has_answered;
+    return is_for_caller;
 }
 
 /* The links are read in turn, so that a node that never stops sending cannot starve the others. */
@@ -519,7 +533,7 @@ bool panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
         while (link->client != nullptr && io_now_ms() < panel->reading_until_ms &&
                ((link->urgent_client != nullptr && apm2_client_next(link->urgent_client, &reply)) ||
                 apm2_client_next(link->client, &reply))) {
-            if (!take(panel, link, &reply))
+            if (!hear_reply(panel, link, &reply))
                 continue;
             *ret_reply = reply;
             return true;

@@ -16,6 +16,15 @@
  * outcome, which settles it. If n2 is silent, the bundle is spread a few milliseconds after n1's
  * outcome, and n3 confirms it.
  *
+ * Three optimisations change the state `sent`:
+ *
+ *   shortcut  Asking by id, as above. It goes to peers that have confirmed the previous outcome.
+ *   quiet     While outcomes come quickly, the first peer is not asked for an acceptance.
+ *   distant   Far from the nodes, a small bundle goes whole to 2f other peers almost at once,
+ *             because a second attempt would take long.
+ *
+ * A peer that is asked in the state `sent`, other than the first, is said to be asked *early*.
+ *
  * Only apm2_panel_forget and apm2_panel_told may be called outside the engine's thread.
  */
 #ifndef APM2_PANEL_H
@@ -26,14 +35,15 @@
 struct apm2_panel {
     struct peer_table peers;
     struct pending_table pending;
-    uint32_t reading_link; /* the index of the link that is being read */
-    uint64_t reading_until_ms;
+    uint32_t reading_link;     /* the index of the link that is being read */
+    uint64_t reading_until_ms; /* when the next link is read instead */
     /* The time of the first peer's latest outcome, and the age_rank of that bundle. */
     uint64_t progress_ms, progress_rank;
     uint64_t copying_ms; /* when a large bundle was last seen in transit */
     bool is_prompt;      /* the last outcome came quickly, and no bundle has been sent since */
-    /* The first peer accepts bundles but sends no outcomes, as after its removal from the
-     * validators, or it has refused a bundle that the others took. The engine then fails over. */
+    /* The other peers have settled a bundle that the first peer had refused, or for which its
+     * outcome was overdue, as happens after its removal from the validators. The engine then
+     * chooses another first peer. */
     bool is_first_useless;
 };
 
@@ -47,9 +57,10 @@ struct panel_request {
     const struct typed_read *read; /* also sent in place of the query; nullptr: none */
     uint32_t peer;
     enum refusal_rule refusal_rule;
-    uint64_t signed_ms; /* for reply_resolve_pruned */
+    uint64_t signed_ms; /* when the bundle was first signed, or 0; see reply_resolve_pruned */
     bool is_urgent;     /* a lease depends on it */
-    /* The caller ignores acceptances and has signed in, so the panel may skip some messages. */
+    /* The caller ignores acceptances and has signed in, so the panel may use the optimisations
+     * "shortcut" and "quiet". */
     bool may_take_shortcut;
     /* If the peer is still working on an earlier copy, the panel may send this one later. */
     bool may_defer;

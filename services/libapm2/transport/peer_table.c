@@ -13,10 +13,12 @@
 #include "common/platform/os/buf.h"
 #include "services/libapm2/transport/agreement.h"
 
-/* If a link takes longer to come up, or its node is distant, all other nodes are dialled too. */
+/* If a link takes longer than this to come up, or its node is distant, the links to all other peers
+ * are opened too, so that an alternative is ready. */
 constexpr unsigned SPARE_AFTER_MS = 100;
+/* With fewer free file descriptors than this, a failure to send is blamed on their lack. */
 constexpr unsigned DESCRIPTORS_TO_CONNECT = 2;
-/* A shorter round trip is not worth mentioning in an error. */
+/* A round trip of at least this time counts as long, and error messages mention it. */
 constexpr unsigned NOTABLE_MS = 50;
 /* An outage begins when too few validators have answered for this long, plus the round trips that a
  * new connection takes. */
@@ -70,9 +72,9 @@ static uint32_t count_validators(const struct apm2_cluster *cluster)
     return cluster->members.n - peer_set_count(cluster->departed);
 }
 
-/* Renumbers the peers, starting with `first`. If that node is no longer a validator, it may lie in
- * addition to f validators, so one more reply is needed. */
-static void assign(struct peer_table *peers, uint32_t first)
+/* Renumbers the peers, starting with `first`, which is an index in the cluster's members. If that
+ * node has departed, it may lie in addition to f validators, so one more reply is needed. */
+static void renumber(struct peer_table *peers, uint32_t first)
 {
     const struct apm2_cluster *cluster = peers->cluster;
     const struct membership *members = &cluster->members;
@@ -114,7 +116,7 @@ bool peer_table_set_first(struct peer_table *peers, uint32_t node)
     if (keeps_peers)
         peers->first = link->peer;
     else
-        assign(peers, node);
+        renumber(peers, node);
     open_peers(peers, peer_bit(peers->first) | peer_table_usual(peers));
     return !keeps_peers;
 }
@@ -145,7 +147,8 @@ static void insert_sorted(uint64_t *values, uint32_t n, uint64_t value)
     values[n] = value;
 }
 
-/* Sets the allowance and the distance. A stalled handshake looks like a fast one, so a link that is
+/* Sets the table's allowance and distance, each to the (f + 1)th smallest value among the links, or
+ * to the largest if there are fewer. A stalled handshake looks like a fast one, so a link that is
  * not up counts only if it has measured a long round trip. */
 static void estimate(struct peer_table *peers)
 {
@@ -168,7 +171,8 @@ static void estimate(struct peer_table *peers)
     peers->distance_ms = distances_ms[rank];
 }
 
-/* Only the other validators can tell where a lost node is now, or which node has replaced it. */
+/* A table with `trusts_first` has only one peer. If that node is lost or has departed, only the
+ * other validators can tell where it is now, or which node has replaced it. */
 static void open_all_validators(struct peer_table *peers)
 {
     const struct apm2_cluster *cluster = peers->cluster;
@@ -178,8 +182,9 @@ static void open_all_validators(struct peer_table *peers)
             (void)link_open(link_for(peers, cluster->members.cards[i].id), false, nullptr);
 }
 
-/* A node that has moved keeps its number, so the requests to the other nodes are not disturbed. */
-static void follow_cards(struct peer_table *peers)
+/* Reconnects the links whose cards name a new address or key. Each peer keeps its number, so the
+ * requests to the other peers are not disturbed. */
+static void apply_new_cards(struct peer_table *peers)
 {
     peers->n_cards_taken = peers->cluster->n_cards_taken;
     for (uint32_t i = 0; i < peers->n_links; i++) {
@@ -196,6 +201,7 @@ static bool is_absent(const struct link *link)
            (!link_is_up(link) || link_is_mute(link));
 }
 
+/* True if the trusted peer is absent, or if the validators that are not absent are no quorum. */
 static bool are_too_few(const struct peer_table *peers)
 {
     const uint64_t absent = peer_table_where(peers, is_absent);
@@ -220,7 +226,9 @@ static void judge_outage(struct peer_table *peers, uint64_t now_ms)
     }
 }
 
-static void search(struct peer_table *peers, bool needs_others, uint64_t now_ms)
+/* Runs the search for lost validators, and applies the cards that have arrived. There is nothing to
+ * search for if the program talks only to a lone host or to a local socket. */
+static void run_search(struct peer_table *peers, bool needs_others, uint64_t now_ms)
 {
     if (peers->cluster->is_lone_host || peers->cluster->local_socket != nullptr)
         return;
@@ -230,12 +238,13 @@ static void search(struct peer_table *peers, bool needs_others, uint64_t now_ms)
                                        peers->is_outage};
     peers->maintain_ms = min_u64(peers->maintain_ms, search_turn(&peers->search, &scope, now_ms));
     if (peers->n_cards_taken != peers->cluster->n_cards_taken) {
-        follow_cards(peers);
+        apply_new_cards(peers);
         peers->maintain_ms = now_ms;
     }
 }
 
-static uint64_t watch_line(struct peer_table *peers, uint64_t now_ms)
+/* Measures the transfers, and opens or closes urgent connections. Returns when it is due again. */
+static uint64_t maintain_transfers(struct peer_table *peers, uint64_t now_ms)
 {
     uint64_t due_ms = line_look(&peers->line, peers->by_peer, peers->n, peers->distance_ms);
 
@@ -252,13 +261,15 @@ void peer_table_maintain(struct peer_table *peers)
     uint64_t now_ms = io_now_ms();
     bool needs_spare = false;
 
-    peers->maintain_ms = watch_line(peers, now_ms);
+    peers->maintain_ms = maintain_transfers(peers, now_ms);
     for (uint32_t i = 0; i < peers->n_links; i++) {
         struct link *link = peers->links[i];
         bool is_new = link_observe(link);
         peers->n_connects += is_new;
         if (is_new)
             validator_poll_hurry(client_validator_poll(link->client));
+        /* Normally only the first peer and new connections are polled for the validators. All links
+         * are, while the first peer is down or has departed. */
         if (link_is_up(link) &&
             (is_new || link == first || !link_is_up(first) || has_first_departed))
             client_follow(link->client);
@@ -271,10 +282,10 @@ void peer_table_maintain(struct peer_table *peers)
         open_peers(peers, peer_table_all(peers) & ~peer_table_where(peers, link_is_over_limit));
     estimate(peers);
     judge_outage(peers, now_ms);
-    search(peers,
-           peers->trusts_first &&
-               (has_first_departed || (!link_is_up(first) && link_lost_ms(first) != 0)),
-           now_ms);
+    run_search(peers,
+               peers->trusts_first &&
+                   (has_first_departed || (!link_is_up(first) && link_lost_ms(first) != 0)),
+               now_ms);
 }
 
 void peer_table_note_lease_use(struct peer_table *peers)
@@ -358,6 +369,7 @@ static bool is_better(const struct link *link, const struct link *other)
                                              : link_is_much_nearer(link, other);
 }
 
+/* Returns the best candidate. Of equal ones, it takes the earliest counting from the first peer. */
 static uint32_t best_of(const struct peer_table *peers, uint64_t candidates)
 {
     uint32_t best = peer_set_first(peer_table_fill(peers, 0, candidates, 1));
@@ -383,7 +395,7 @@ uint64_t peer_table_best(const struct peer_table *peers, uint64_t candidates, ui
     return chosen;
 }
 
-static bool is_outdone(const struct peer_table *peers, uint32_t peer, uint64_t rivals)
+static bool has_much_nearer_rival(const struct peer_table *peers, uint32_t peer, uint64_t rivals)
 {
     for (; rivals != 0; rivals &= rivals - 1)
         if (link_is_much_nearer(peers->by_peer[peer_set_first(rivals)], peers->by_peer[peer]))
@@ -400,7 +412,7 @@ uint32_t peer_table_near(const struct peer_table *peers)
 
     for (uint32_t i = 0; i < peers->n; i++) {
         const uint32_t peer = (peers->first + i) % peers->n;
-        if (peer_set_has(candidates, peer) && !is_outdone(peers, peer, up))
+        if (peer_set_has(candidates, peer) && !has_much_nearer_rival(peers, peer, up))
             return peer;
     }
     return peers->first;
@@ -429,6 +441,8 @@ uint64_t peer_table_doubted(const struct peer_table *peers)
 
 /* ---- errors ---- */
 
+/* Lists the peers' problems, and groups the peers that have the same one. link_trouble returns
+ * constant strings, so their addresses can be compared. */
 static void describe(const struct peer_table *peers, struct buf *text)
 {
     const char *opening = " (";
@@ -473,7 +487,8 @@ void peer_table_fail(const struct peer_table *peers, enum apm_err err, const cha
     peer_table_describe(peers, ret_detail->text + size, sizeof(ret_detail->text) - size);
 }
 
-/* The hint is never cut. The list of the nodes' problems may be, and then ends with "...". */
+/* The text ends with a hint for the user, which is never shortened. If room is short, the list of
+ * the nodes' problems before it is cut, and ends with "...". */
 void peer_table_explain_outage(const struct peer_table *peers, struct apm2_error_detail *ret_detail)
 {
     const struct membership *unproven = cluster_unproven(peers->cluster);
@@ -515,6 +530,7 @@ void peer_table_explain_unsent(const struct peer_table *peers, struct apm2_error
         (void)apm2_fail(ret_detail, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT);
         return;
     }
+    /* If some link is up, the failure concerns only the node that the request was meant for. */
     bool is_one = peers->n == 1 || peer_table_where(peers, link_is_up) != 0;
     peer_table_fail(peers, APM_ERR_UNREACHABLE,
                     is_one ? "the node does not answer" : "no node answers", ret_detail);

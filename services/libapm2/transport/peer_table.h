@@ -23,10 +23,10 @@ struct peer_table {
     const struct apm2_key *key; /* nullptr: not signed in */
     bool trusts_first;          /* the first node's word suffices, so it is the only peer */
 
-    uint64_t generation;
-    uint64_t epoch;
-    uint32_t n;
-    uint32_t n_needed; /* the number of replies that must agree: f + 1 */
+    uint64_t generation; /* grows when the peers are renumbered, or the key changes */
+    uint64_t epoch;      /* the cluster's epoch when the peers were numbered */
+    uint32_t n;          /* the number of peers */
+    uint32_t n_needed;   /* the number of replies that must agree: f + 1 */
     uint32_t first;
     struct link *by_peer[VALIDATORS_MAX];
     struct link *links[PEER_TABLE_LINKS_MAX]; /* includes links to nodes that are not peers */
@@ -36,11 +36,12 @@ struct peer_table {
     /* The time to allow for a round trip, and the shortest round trip. Both are those of the
      * slowest of the f + 1 fastest nodes, so that lying nodes cannot lengthen a timeout. */
     uint64_t allowance_ms, distance_ms;
-    uint64_t maintain_ms;
+    uint64_t maintain_ms; /* when peer_table_maintain is due */
     struct client_line line;
-    uint64_t holder_until_ms; /* until then the client counts as a holder of leases */
+    uint64_t holder_until_ms; /* until then the program counts as a holder of leases */
 
-    /* The cluster's count when the links were last checked against the cards. */
+    /* The value of the cluster handle's `n_cards_taken`, which counts new cards, when the links
+     * were last compared with the cards. */
     uint64_t n_cards_taken;
     struct search search;
     uint64_t too_few_ms; /* since when too few validators answer; 0: enough do */
@@ -53,10 +54,10 @@ bool peer_table_set_first(struct peer_table *peers, uint32_t node);
 /* Borrows the key. It closes all connections, because a node ties each connection to one key. */
 void peer_table_sign_in(struct peer_table *peers, const struct apm2_key *key);
 void peer_table_release(struct peer_table *peers);
-/* Checks and repairs the links. Call it after each wait, and at `maintain_ms`. It invalidates
- * replies. */
+/* Checks and repairs the links. Call it after each wait, and at `maintain_ms`. It may close
+ * connections, so replies that were read earlier become invalid. */
 void peer_table_maintain(struct peer_table *peers);
-/* Notes that the client has or wants a lease, so that clogged links get an urgent connection. */
+/* Notes that the program has or wants a lease, so that clogged links get an urgent connection. */
 void peer_table_note_lease_use(struct peer_table *peers);
 /* Call it when an answer is overdue. It probes all links, because a NAT drops them all at once. */
 void peer_table_probe(const struct peer_table *peers);
@@ -69,18 +70,19 @@ uint64_t peer_table_where(const struct peer_table *peers, bool (*is_so)(const st
 /* Adds candidates to `chosen`, starting with the first peer, until the set has `n` members. */
 uint64_t peer_table_fill(const struct peer_table *peers, uint64_t chosen, uint64_t candidates,
                          uint32_t n);
-/* Returns 2f + 1 peers, so that f of them may be silent or lie. It prefers reachable nodes. */
+/* Returns the *usual* peers: 2f + 1 of them, so that f may be silent or lie. They are counted from
+ * the first peer on, and failing ones are included only if too few others exist. */
 uint64_t peer_table_usual(const struct peer_table *peers);
 /* Notes that these peers were late or disagreed in a read. That proves no fault, but later reads
  * prefer the other peers, so that a faulty node does not cost every read a retry. */
 void peer_table_demote(const struct peer_table *peers, uint64_t which);
-/* Returns the `n` candidates that a read should rely on. Nodes that have lied come last, and those
- * that are unreachable or were outpaced come before them. Within each group, the oldest demotion
- * comes first, and then a much nearer node. */
+/* Returns the `n` candidates that a read should rely on. It takes healthy peers first, then failing
+ * or outpaced ones, and doubted ones last. Within each group it prefers the peer that was demoted
+ * longest ago or never, and among equals a much nearer one. */
 uint64_t peer_table_best(const struct peer_table *peers, uint64_t candidates, uint32_t n);
-/* Returns a near peer. That is the first peer, unless another is connected while the first is much
- * farther away or has not accepted the connection. Then it is the next peer that is about as near
- * as the nearest. */
+/* Returns the number of a near peer. Counting from the first peer, it takes the earliest one that
+ * is connected, not doubted, and not much farther away than another such peer. The first peer also
+ * qualifies during its handshake, and is the result if no peer qualifies. */
 uint32_t peer_table_near(const struct peer_table *peers);
 /* Returns the link to the cluster's node with this index, or nullptr if there is none. */
 const struct link *peer_table_link_of(const struct peer_table *peers, uint32_t node);

@@ -75,6 +75,7 @@ struct pending *pending_take_due(struct pending_table *table, uint64_t now_ms)
 
 /* ---- refusals ---- */
 
+/* Counts the refusers whose cause equals this peer's, including the peer itself. */
 static uint32_t count_same_cause(const struct pending *pending, uint32_t peer)
 {
     uint32_t n = 0;
@@ -84,8 +85,10 @@ static uint32_t count_same_cause(const struct pending *pending, uint32_t peer)
     return n;
 }
 
-/* A lying node must not be able to choose the error, so a cause needs f + 1 refusals. If none of 2f
- * + 1 refusals has that many, honest validators differ too, and any cause is accepted. */
+/* True if the caller may be told this peer's cause. A lying node must not be able to choose the
+ * error, so if some cause has f + 1 refusers, this peer's cause needs that many too. If no cause
+ * has, and yet 2f + 1 peers have refused, then honest validators disagree with each other, and any
+ * cause will do. */
 static bool is_cause_credible(const struct pending *pending, uint32_t peer, uint32_t n_needed)
 {
     for (uint64_t left = pending->refusers; left != 0; left &= left - 1)
@@ -94,10 +97,12 @@ static bool is_cause_credible(const struct pending *pending, uint32_t peer, uint
     return peer_set_count(pending->refusers) >= 2 * n_needed - 1;
 }
 
-/* f + 1 refusals with the same text are final, unless a node has taken the bundle. Honest
- * validators of different versions or heights may word a refusal differently, so equal causes
- * suffice after all peers have been asked twice. A lagging node has learned of a taken bundle by
- * then. */
+/* A refusal is final in two cases. In the first, f + 1 peers have refused with the same text, and
+ * nothing suggests that the bundle may still succeed: no peer has reported an outcome, and the
+ * first peer has not accepted the bundle, or has refused it too. In the second, two rounds have
+ * begun and the cause is credible. Texts do not count then, because honest validators of different
+ * versions or heights may word a refusal differently. The two rounds give a lagging node time to
+ * learn of a bundle that others have accepted. */
 bool pending_refusal_is_final(const struct pending *pending, uint32_t peer, uint32_t n_needed)
 {
     uint32_t n_alike = 0;
@@ -109,8 +114,8 @@ bool pending_refusal_is_final(const struct pending *pending, uint32_t peer, uint
             has_refused && hash_eq(&pending->peers[i].refusal, &pending->peers[peer].refusal);
         has_outcome |= pending->opinions[i].has_answered;
     }
-    bool is_taken =
+    bool may_succeed =
         has_outcome || peer_set_has(pending->acceptors & ~pending->refusers, pending->first);
-    return (n_alike >= n_needed && !is_taken) ||
+    return (n_alike >= n_needed && !may_succeed) ||
            (pending->n_rounds > 1 && is_cause_credible(pending, peer, n_needed));
 }

@@ -12,7 +12,9 @@ void reply_resolve_pruned(struct apm2_reply *reply, uint64_t signed_ms)
     if (signed_ms == 0 || reply->kind != APM2_REFUSED)
         return;
     const struct refusal refusal = refusal_decode(reply->error, reply->detail);
-    /* The test uses only half of the age, because the two clocks may run at different rates. */
+    /* The bundle is newer than all pruned blocks if it was signed less than `pruned_age_ms` ago.
+     * The test uses only half of that age, because this host's and the node's clocks may run at
+     * different rates. */
     if (refusal.kind != REFUSAL_PRUNED || io_now_ms() - signed_ms >= refusal.pruned_age_ms / 2)
         return;
     reply->error = apm_err_name(APM_ERR_REJECTED);
@@ -26,7 +28,8 @@ void leases_skip(struct apm2_leases *leases)
     leases->first++;
 }
 
-/* Returns the data that the outcome carries for this event beside its code, or an empty span. */
+/* Returns the encoded lease, revision or note that the outcome carries for this event, or an empty
+ * span. */
 static struct span blob_of(const struct apm2_reply *reply, uint32_t event)
 {
     struct span bytes = {nullptr, 0};
@@ -47,6 +50,8 @@ uint64_t reply_revision(const struct apm2_reply *reply, uint32_t event)
 
     if (wire_decode_as(WIRE_written, blob_of(reply, event), &written) == WIRE_OK)
         return written.revision;
+    /* The event has granted the lease only if the lease's id derives from this bundle and event.
+     * The revision of a grant is its fencing token plus 1. */
     memcpy(bundle.b, reply->bundle, sizeof(bundle.b));
     const struct hash own = lease_id(&bundle, event);
     bool is_grant =

@@ -5,10 +5,13 @@ constexpr unsigned PAUSE_MAX_MS = 10000;
 constexpr unsigned OUTAGE_PAUSE_MAX_MS = 2000;
 /* A pause lasts this fraction of the time for which the search has had no success. */
 constexpr unsigned PAUSE_DIVISOR = 8;
+/* How often validators.json is checked for changes while a link is lost. */
 constexpr unsigned LOOK_MS = 1000;
-/* Within this time, the other validators usually announce a node's new keys. */
+/* The greeting of a lost node is fetched only after this time, because the other validators have
+ * usually announced the node's new keys by then. */
 constexpr unsigned GREET_AFTER_MS = 200;
 
+/* Returns the pause between two attempts to find what has been missing since `since_ms`. */
 static uint64_t pause_ms(const struct search_scope *scope, uint64_t since_ms, uint64_t now_ms)
 {
     const uint64_t age_ms = now_ms - min_u64(since_ms, now_ms);
@@ -17,8 +20,8 @@ static uint64_t pause_ms(const struct search_scope *scope, uint64_t since_ms, ui
                    scope->is_outage ? OUTAGE_PAUSE_MAX_MS : PAUSE_MAX_MS);
 }
 
-/* The nodes are asked in turn, so that one that hides a change delays the client by only one
- * pause. */
+/* Polls the next connected node for the validators. The nodes take turns, so that one that hides a
+ * change delays the search by only one pause. */
 static void ask_next(struct search *search, const struct search_scope *scope, uint64_t now_ms)
 {
     search->asked_ms = now_ms;
@@ -32,9 +35,10 @@ static void ask_next(struct search *search, const struct search_scope *scope, ui
     }
 }
 
-/* A node with other keys aborts the handshake, so that case is examined soon. A node with another
- * client port refuses the connection, but so does a stopped node, which is far more common. That
- * case is examined only in an outage. */
+/* True if the greeting at a lost node's address should be fetched now. A node with new keys aborts
+ * the handshake (REJECTED), so that state is examined soon. A node with a new client port refuses
+ * the connection (REFUSED), but so does a stopped node, which is far more common. That state is
+ * therefore examined only in an outage. */
 static bool is_greeting_due(const struct search_scope *scope, const struct link *link,
                             uint64_t now_ms)
 {
@@ -48,7 +52,7 @@ static bool is_greeting_due(const struct search_scope *scope, const struct link 
            now_ms >= max_u64(ended_ms, lost_ms) + PAUSE_MAX_MS;
 }
 
-/* This function and the next return true while their discovery is running. */
+/* Finds out who answers at a lost node's address. Returns true while that discovery is running. */
 static bool discover_at_address(const struct search_scope *scope, struct link *link,
                                 uint64_t now_ms)
 {
@@ -60,6 +64,8 @@ static bool discover_at_address(const struct search_scope *scope, struct link *l
     return discovery_is_running(&link->discovery);
 }
 
+/* If validators.json names an epoch that no node has proved, asks the validators in that file for
+ * the proof, one at a time. Returns true while that discovery is running. */
 static bool discover_from_file(struct search *search, const struct search_scope *scope,
                                uint64_t now_ms)
 {

@@ -16,11 +16,13 @@
 
 /* A search starts zeroed. */
 struct search {
-    uint64_t asked_ms;
-    uint32_t n_asked;
+    uint64_t asked_ms;          /* when it last polled a node that still answers */
+    uint32_t n_asked;           /* counts up, to choose the next link for that */
     struct discovery discovery; /* asks the validators that validators.json names, in turn */
-    uint32_t n_cards_tried;
-    uint64_t unproven_epoch, unproven_ms; /* the file's unproved epoch, and when it was noticed */
+    uint32_t n_cards_tried;     /* counts up, to choose the next of those validators */
+    /* The epoch that the file names although no node has proved it, and when the search noticed
+     * it. */
+    uint64_t unproven_epoch, unproven_ms;
 };
 
 /* The part of the peer table that the search works on. */

@@ -1,20 +1,21 @@
-/* Follows the progress of one connection's large frames, using the socket's byte counts. */
+/* Tracks the progress of one connection's large frames, using the socket's byte counts. */
 #include "services/libapm2/transport/traffic.h"
 
-/* A smaller upload is not followed, because asking the kernel costs a system call. */
+/* An upload is tracked only once this many bytes are unanswered, because reading its progress costs
+ * a system call. */
 constexpr unsigned UPLOAD_BYTES_MIN = 16 * KIB;
 
-static void follow_upload(struct client_upload *upload, const struct io_socket *socket)
+static void update_upload(struct client_upload *upload, const struct io_socket *socket)
 {
     const uint64_t n_delivered = io_delivered_bytes(socket);
 
-    if (n_delivered < upload->at) /* libzmq has connected again */
+    if (n_delivered < upload->at) /* libzmq has reconnected, so the upload is lost */
         upload->to = 0;
     upload->at = n_delivered;
 }
 
-/* The acknowledged bytes include the overhead of encryption, so an upload seems to end a little
- * early. */
+/* Adds the frame to the running upload, or starts an upload. The acknowledged bytes include the
+ * overhead of encryption and `size` does not, so an upload seems to end a little early. */
 void traffic_note_sending(struct client_traffic *traffic, const struct io_socket *socket,
                           size_t size)
 {
@@ -28,8 +29,9 @@ void traffic_note_sending(struct client_traffic *traffic, const struct io_socket
     }
 }
 
-/* The size of an arriving frame is known from its first packet on, and so is the part that is
- * missing. */
+/* A sample has the total of bytes so far, and a second number that is 0 between frames and changes
+ * while a frame progresses. For a download that number is the bytes that the frame still lacks,
+ * which its first packet reveals. For an upload it is the bytes acknowledged so far. */
 void traffic_measure(struct client_traffic *traffic, const struct io_socket *socket,
                      struct inflow_sample *ret_down, struct inflow_sample *ret_up)
 {
@@ -37,7 +39,7 @@ void traffic_measure(struct client_traffic *traffic, const struct io_socket *soc
     struct client_upload *upload = &traffic->upload;
 
     if (upload->at < upload->to)
-        follow_upload(upload, socket);
+        update_upload(upload, socket);
     *ret_down = (struct inflow_sample){arrival.received_bytes, arrival.lacking_bytes};
     *ret_up =
         (struct inflow_sample){upload->at, upload->at < upload->to ? upload->at - upload->from : 0};

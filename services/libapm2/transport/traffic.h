@@ -12,19 +12,19 @@
 
 struct client_traffic {
     struct round_trip trip; /* measured with requests that a node answers at once */
-    /* When the last frame arrived. */
+    /* When the last frame arrived; 0: none has. */
     uint64_t heard_ms;
-    uint64_t unanswered_ms; /* when the first request since then was sent; 0: none was */
-    uint64_t unanswered_bytes;
-    /* The number of bytes that the node had acknowledged when a large upload began, has
-     * acknowledged now, and will have acknowledged at its end. The upload is over when `at` reaches
-     * `to`. */
+    uint64_t unanswered_ms;    /* when the first request since then was sent; 0: none was */
+    uint64_t unanswered_bytes; /* the size of all frames that were sent since then */
+    /* Three positions in the connection's outgoing bytes, counted as TCP acknowledges them: where
+     * the current large upload began, where it is now, and where it will end. An upload is running
+     * while `at` is below `to`. */
     struct client_upload {
         uint64_t from, at, to;
     } upload;
     struct client_filler {
         uint64_t request, size, heard_ms;
-    } filler; /* the answer to the last line test */
+    } filler; /* the padding that answered the last line test, and when it arrived */
 };
 
 /* Call it before sending a frame of this size. */
