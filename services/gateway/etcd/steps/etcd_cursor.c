@@ -13,13 +13,15 @@
 
 /* One call skips about this many changes outside the range, and then yields to the event loop. */
 constexpr unsigned SKIPPED_MAX = 4096;
-/* Each cursor on the ledger holds its own copy of a change, so only this many catch up at once. */
+/* Each cursor on the ledger holds its own copy of a change, so only this many of a caller's cursors
+ * catch up with the mirror at once. The others are queued. */
 constexpr unsigned CATCHING_UP_MAX = 16;
+/* How often the queue is checked while that many are catching up. */
 constexpr unsigned TURN_PAUSE_MS = 50;
 /* A shared replay reads the changes of all keys, which pays off only for this many cursors. */
 constexpr unsigned SHARING_MIN = 128;
-constexpr unsigned PAUSE_PATIENCE_MS = 2000;
-constexpr unsigned RETRY_MS = 1000;
+constexpr unsigned PAUSE_PATIENCE_MS = 2000; /* a cursor that is paused longer frees its follower */
+constexpr unsigned RETRY_MS = 1000;          /* the pause after a transient error of a follower */
 
 void etcd_cursor_wake_in(struct etcd_cursor *cursor, uint64_t delay_ms)
 {
@@ -33,8 +35,9 @@ static bool can_use_mirror(const struct etcd_cursor *cursor)
            cursor->revision >= cursor->memory->mirror.follower.store.floor;
 }
 
-/* Advances the cursor to just before the next revision that changes its range. Returns the log's
- * index of the first such change, or SIZE_MAX if it has found none. */
+/* Advances the cursor to just before the next revision that changes its range, and returns the
+ * log's index of the first such change. Returns SIZE_MAX at the end of the log, or when it yields.
+ * It yields only on entering a new revision, so that each call makes progress. */
 static size_t skip_others(struct etcd_cursor *cursor, const struct etcd_follower *source)
 {
     const struct etcd_store *store = &source->store;
@@ -43,11 +46,11 @@ static size_t skip_others(struct etcd_cursor *cursor, const struct etcd_follower
     for (size_t at = first;
          at < store->log_end && store->log[at]->object.revision <= source->revision; at++) {
         const struct apm2_object *object = &store->log[at]->object;
-        bool is_next = object->revision - 1 > cursor->revision;
+        bool is_new_revision = object->revision - 1 > cursor->revision;
         cursor->revision = object->revision - 1;
         if (etcd_range_has(&cursor->range, object->name))
             return at;
-        if (is_next && at - first > SKIPPED_MAX) {
+        if (is_new_revision && at - first > SKIPPED_MAX) {
             etcd_cursor_wake_in(cursor, 0);
             return SIZE_MAX;
         }
@@ -71,6 +74,8 @@ static void wake_first(struct list *cursors, uint32_t n)
     }
 }
 
+/* Starts the replay if enough queued cursors could use it, at the oldest revision among them.
+ * Cursors that need changes which the validators have pruned do not count. */
 static void share_replay(struct etcd_cursors *cursors)
 {
     uint64_t oldest = UINT64_MAX;
@@ -98,6 +103,8 @@ static void serve_queue_in(struct etcd_memory *memory, uint64_t delay_ms)
                     memory);
 }
 
+/* Starts a replay for the queued cursors if that pays off, and wakes as many of them as may join
+ * the ledger now. It repeats until the queue is empty. */
 static void serve_queue(void *state)
 {
     struct etcd_memory *memory = state;
@@ -111,6 +118,8 @@ static void serve_queue(void *state)
     serve_queue_in(memory, has_place ? 0 : TURN_PAUSE_MS);
 }
 
+/* Runs whenever the mirror has changed, and wakes the cursors that may now have something to read
+ * or a better source. */
 static void on_mirror(struct etcd_listener *listener)
 {
     struct etcd_memory *memory = OWNER_OF(listener, struct etcd_memory, cursors.listener);
@@ -133,6 +142,7 @@ static void on_mirror(struct etcd_listener *listener)
         wake_first(&cursors->postponed, UINT32_MAX);
 }
 
+/* The hub has woken the cursor. No change up to `revision` has touched its range. */
 static void on_woken(struct etcd_sleeper *sleeper, uint64_t revision)
 {
     struct etcd_cursor *cursor = OWNER_OF(sleeper, struct etcd_cursor, sleeper);
@@ -146,7 +156,7 @@ static void consult_hub(struct etcd_cursor *cursor)
 {
     if (cursor->sleeper.hub != nullptr)
         etcd_hub_advance(cursor->sleeper.hub);
-    if (cursor->sleeper.hub == nullptr)
+    if (cursor->sleeper.hub == nullptr) /* it was awake, or the hub has just woken it */
         return;
     if (cursor->revision < cursor->sleeper.hub->revision)
         cursor->revision = cursor->sleeper.hub->revision;
@@ -155,6 +165,8 @@ static void consult_hub(struct etcd_cursor *cursor)
 
 /* ---- start and stop ---- */
 
+/* Sets up what a caller's cursors share, when the first one starts. The replay's hub begins as a
+ * copy of the mirror's empty hub, and gets its own source when the replay starts. */
 static void open_cursors(struct etcd_cursors *cursors, struct etcd_mirror *mirror)
 {
     cursors->hub = (struct etcd_hub){
@@ -181,6 +193,7 @@ void etcd_cursor_start(struct etcd_cursor *cursor, uint64_t revision)
     etcd_cursor_wake_in(cursor, 0);
 }
 
+/* Updates the caller's total with the growth or shrinkage of this cursor's own store. */
 static void count_bytes(struct etcd_cursor *cursor)
 {
     cursor->memory->cursors.n_replayed_bytes += cursor->own->store.n_bytes - cursor->n_counted;
@@ -211,8 +224,9 @@ void etcd_cursor_stop(struct etcd_cursor *cursor)
     timer_cancel(&cursor->wake_timer);
 }
 
-/* Without a mirror, a cursor that needs previous values keeps its follower. It could not get those
- * values again once the ledger is pruned. */
+/* Frees the follower of a cursor that has been paused for long. Without a mirror, a cursor that
+ * needs previous values keeps its follower, because it could not get those values again once the
+ * ledger is pruned. */
 static void on_long_pause(void *state)
 {
     struct etcd_cursor *cursor = state;
@@ -240,6 +254,7 @@ bool etcd_cursor_reach(struct etcd_cursor *cursor, uint64_t revision)
     return cursor->revision >= revision;
 }
 
+/* Fills the batch with the next revision that changes the range. Returns false if it finds none. */
 static bool find_batch(struct etcd_cursor *cursor, const struct etcd_follower *source,
                        struct etcd_batch *batch)
 {
@@ -248,6 +263,7 @@ static bool find_batch(struct etcd_cursor *cursor, const struct etcd_follower *s
     if (at == SIZE_MAX)
         return false;
     batch->changes = &source->store.log[at];
+    /* The batch's revision is cursor->revision + 1, so it ends where the next revision begins. */
     batch->n = etcd_store_find_change(&source->store, cursor->revision + 2) - at;
     batch->whole_at = source->revision;
     return true;
@@ -255,6 +271,7 @@ static bool find_batch(struct etcd_cursor *cursor, const struct etcd_follower *s
 
 /* ---- following the ledger ---- */
 
+/* Handles an error of the cursor's own follower. After a transient one the cursor tries again. */
 static enum etcd_cursor_status fail(struct etcd_cursor *cursor, struct etcd_batch *batch,
                                     const struct apm2_error_detail *why)
 {
@@ -270,6 +287,8 @@ static enum etcd_cursor_status fail(struct etcd_cursor *cursor, struct etcd_batc
     return ETCD_CURSOR_FAILED;
 }
 
+/* Gives the cursor a new follower of its own, which reads the changes after `revision`. That is the
+ * cursor's revision, or an earlier one if the follower has to collect previous values. */
 static enum etcd_cursor_status join_ledger(struct etcd_cursor *cursor, uint64_t revision,
                                            struct etcd_batch *batch)
 {
@@ -296,8 +315,9 @@ static enum etcd_cursor_status judge_failure(struct etcd_cursor *cursor,
     bool is_pruned = apm_err_named(why->error) == APM_ERR_PRUNED;
     uint64_t oldest = is_pruned ? apm2_watch_oldest_revision(cursor->own->watch) : 0;
 
-    if (oldest > cursor->own->revision + 1 &&
-        oldest <= cursor->revision) /* replay from the oldest revision */
+    /* The follower has gone back for previous values, into history that is pruned. The cursor's own
+     * position is not pruned, so start again at the oldest revision that the validators have. */
+    if (oldest > cursor->own->revision + 1 && oldest <= cursor->revision)
         return join_ledger(cursor, oldest - 1, batch);
     batch->oldest_revision = oldest > cursor->revision + 1 ? oldest : 0;
     return is_pruned || apm_err_named(why->error) == APM_ERR_HISTORY_CUT ? ETCD_CURSOR_COMPACTED
@@ -313,12 +333,14 @@ void etcd_cursor_forget(struct etcd_cursor *cursor)
     while (store->log_first < store->log_end &&
            store->log[store->log_first]->object.revision <= cursor->revision)
         etcd_store_trim(store);
+    /* Trimming keeps each key's latest version, which is needed only as a previous value. */
     if (!cursor->wants_previous && store->log_first == store->log_end)
         etcd_store_clear(store);
     count_bytes(cursor);
 }
 
-/* With a mirror, the watch ends as compacted: the client lists again, and then needs no replay. */
+/* The caller's cursors exceed ETCD_REPLAY_MIB_MAX. With a mirror, the watch ends as compacted: the
+ * client then lists the keys again, and its new watch can use the mirror. */
 static enum etcd_cursor_status refuse_size(const struct etcd_cursor *cursor,
                                            struct etcd_batch *batch)
 {
@@ -329,6 +351,10 @@ static enum etcd_cursor_status refuse_size(const struct etcd_cursor *cursor,
     return cursor->memory->mirror.is_ready ? ETCD_CURSOR_COMPACTED : ETCD_CURSOR_FAILED;
 }
 
+/* Moves more changes from the ledger into the cursor's own store, and returns the next batch if
+ * there is one. The follower is urged on to `goal`: the mirror's revision, or without a mirror the
+ * revision that the owner wants, but at least the replay's floor, from which on the cursor could
+ * use the replay. */
 static enum etcd_cursor_status pump(struct etcd_cursor *cursor, struct etcd_batch *batch)
 {
     const struct etcd_mirror *mirror = &cursor->memory->mirror;
@@ -339,8 +365,9 @@ static enum etcd_cursor_status pump(struct etcd_cursor *cursor, struct etcd_batc
     if (!mirror->is_ready && goal < cursor->memory->cursors.replay.follower.store.floor)
         goal = cursor->memory->cursors.replay.follower.store.floor;
     etcd_cursor_forget(cursor);
-    /* A large change may be deferred, but not in the middle of a revision, whose first part is
-     * useless alone. */
+    /* While the owner has no bulk room, a large change stays in libapm2. That does not apply once a
+     * part of a revision has arrived (`open_until`), because the part is useless without the
+     * rest. */
     cursor->own->defers_large = cursor->lacks_bulk_room && cursor->own->open_until == 0;
     enum etcd_pump result = etcd_follower_pump(cursor->own, &why);
     bool has_grown = cursor->own->store.n_bytes > cursor->n_counted;
@@ -360,6 +387,8 @@ static enum etcd_cursor_status pump(struct etcd_cursor *cursor, struct etcd_batc
     return find_batch(cursor, cursor->own, batch) ? ETCD_CURSOR_CHANGES : ETCD_CURSOR_NOTHING;
 }
 
+/* True if the cursor wants previous values, and the store lacks one for a change in the range. A
+ * change that creates its key (`n_changes` is 1) has no previous value. */
 static bool lacks_previous(const struct etcd_cursor *cursor, const struct etcd_batch *batch)
 {
     for (size_t i = 0; i < batch->n && cursor->wants_previous; i++)
@@ -369,6 +398,8 @@ static bool lacks_previous(const struct etcd_cursor *cursor, const struct etcd_b
     return false;
 }
 
+/* Reads from the cursor's own follower. If a previous value is missing, the follower starts again
+ * from revision 0, but only once. */
 static enum etcd_cursor_status read_own(struct etcd_cursor *cursor, struct etcd_batch *batch)
 {
     const enum etcd_cursor_status status =
@@ -381,6 +412,8 @@ static enum etcd_cursor_status read_own(struct etcd_cursor *cursor, struct etcd_
 
 /* ---- the choice of a source ---- */
 
+/* Reads from the hub's source, which is the mirror or the replay. At the end of that source's log,
+ * the cursor goes to sleep in the hub. */
 static enum etcd_cursor_status read_shared(struct etcd_cursor *cursor, struct etcd_hub *hub,
                                            struct etcd_batch *batch)
 {
@@ -408,6 +441,9 @@ static enum etcd_cursor_status read_replay(struct etcd_cursor *cursor, struct et
     return cursor->needs_own ? ETCD_CURSOR_NOTHING : ETCD_CURSOR_CHANGES;
 }
 
+/* Puts the cursor on the ledger, or queues it. If no mirror exists or is loading, nothing is
+ * queued, because the cursors ahead would never move on to a mirror. Instead, once many are on the
+ * ledger, a replay starts at the revision of a recent sync, and they can move to that. */
 static enum etcd_cursor_status ask_for_ledger(struct etcd_cursor *cursor, struct etcd_batch *batch)
 {
     const struct etcd_mirror *mirror = &cursor->memory->mirror;
@@ -427,6 +463,9 @@ static enum etcd_cursor_status ask_for_ledger(struct etcd_cursor *cursor, struct
     return join_ledger(cursor, cursor->revision, batch);
 }
 
+/* Chooses the source: the mirror if possible, then the replay, then a follower of the cursor's own.
+ * A cursor that has a follower keeps it in preference to the replay if it needs the previous values
+ * in it, or is catching up with the mirror. */
 static enum etcd_cursor_status read_any(struct etcd_cursor *cursor, struct etcd_batch *batch)
 {
     struct etcd_cursors *cursors = &cursor->memory->cursors;

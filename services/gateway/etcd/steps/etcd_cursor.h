@@ -6,8 +6,8 @@
  * source, so the cursor is in one of these states:
  *
  *   on the mirror   It reads the mirror's log. At the log's end it sleeps in the hub (etcd_hub.h).
- *   on the ledger   It is behind the mirror's oldest revision, or there is no mirror, so it follows
- *                   the ledger with a follower of its own.
+ *   on the ledger   It is behind the mirror's floor, or there is no mirror, so it follows the
+ *                   ledger with a follower of its own.
  *   on the replay   It shares one pass over the ledger with many others (etcd_replay.h).
  *   queued          It waits, because too many of the caller's cursors are on the ledger.
  *   postponed       It needs previous values, and waits until the mirror has loaded them.
@@ -16,14 +16,14 @@
  * the ledger up to 500, then reads the mirror, and sleeps until its range changes.
  *
  * The ledger's changes carry no previous values. If a cursor on the ledger needs one that it has
- * not seen, it replays the range's whole history.
+ * not seen, it reads the range's history again from the beginning.
  */
 #ifndef APM2_ETCD_CURSOR_H
 #define APM2_ETCD_CURSOR_H
 
 #include "services/gateway/etcd/request/etcd_memory.h"
 
-/* The memory for all of a caller's cursors that follow the ledger. */
+/* The limit on the memory of all of a caller's cursors that are on the ledger. */
 #define ETCD_REPLAY_MIB_MAX 64u
 
 /* A zeroed cursor is idle. The owner sets the first five members before starting it. */
@@ -34,16 +34,19 @@ struct etcd_cursor {
     void (*wake)(void *state); /* etcd_cursor_next may have something new */
     void *state;
 
-    bool lacks_bulk_room; /* the owner could not send a large change now */
-    uint64_t revision;    /* all changes up to it were returned; not updated during sleep */
-    uint64_t wanted;      /* see etcd_cursor_reach */
+    bool lacks_bulk_room; /* the owner sets it while it has no bulk room */
+    /* All changes up to this revision were returned. While the cursor sleeps, the hub's revision
+     * applies instead. */
+    uint64_t revision;
+    uint64_t wanted; /* the highest revision that etcd_cursor_reach is waiting for */
 
-    struct etcd_sleeper sleeper;
-    struct list_link link;     /* in one of the lists of struct etcd_cursors */
-    struct etcd_follower *own; /* nullptr unless it follows the ledger by itself */
-    size_t n_counted;
-    bool is_started, is_paused, has_replayed;
-    bool needs_own; /* the shared replay lacks a previous value */
+    struct etcd_sleeper sleeper; /* its entry in a hub; `hub` is nullptr while it is awake */
+    struct list_link link;       /* in one of the lists of struct etcd_cursors */
+    struct etcd_follower *own;   /* nullptr unless it follows the ledger by itself */
+    size_t n_counted; /* the bytes of `own` that the caller's `n_replayed_bytes` includes */
+    bool is_started, is_paused;
+    bool has_replayed; /* `own` has already gone back for previous values, or began at 0 */
+    bool needs_own;    /* the replay lacks a previous value, so the cursor must not use it */
     struct timer wake_timer, pause;
 };
 
@@ -55,13 +58,17 @@ void etcd_cursor_stop(struct etcd_cursor *cursor);
 void etcd_cursor_pause(struct etcd_cursor *cursor);
 /* Frees what a caller's cursors share. All of them must have stopped. */
 void etcd_cursors_close(struct etcd_cursors *cursors);
+/* Schedules a call of the cursor's `wake`. */
 void etcd_cursor_wake_in(struct etcd_cursor *cursor, uint64_t delay_ms);
-/* True if the cursor has returned all changes up to this revision, which comes from a sync.
- * Otherwise it hurries to get there, and then wakes its owner. */
+/* True if the cursor has returned all changes up to this revision. Otherwise the cursor asks its
+ * source to catch up, and wakes its owner later. The ledger can deliver one revision in several
+ * parts, and `revision` must not lie among them, so take it from a sync or from a batch's
+ * `whole_at`. */
 bool etcd_cursor_reach(struct etcd_cursor *cursor, uint64_t revision);
 
-/* Says how the mirror's load would affect a cursor that starts after this revision: not at all, it
- * would follow the ledger, or it would return nothing for now. */
+/* Says how the mirror's load would affect a cursor that starts after this revision. UNAFFECTED: not
+ * at all. ON_LEDGER: the cursor would follow the ledger by itself. SILENT: it would be postponed or
+ * queued, and return nothing for now. */
 enum etcd_cursor_outlook { ETCD_CURSOR_UNAFFECTED, ETCD_CURSOR_ON_LEDGER, ETCD_CURSOR_SILENT };
 enum etcd_cursor_outlook etcd_cursor_outlook(const struct etcd_cursor *cursor, uint64_t revision);
 /* True if the cursor returns nothing until the mirror's load has gone further. */
@@ -69,8 +76,8 @@ bool etcd_cursor_awaits_load(const struct etcd_cursor *cursor);
 
 enum etcd_cursor_status {
     ETCD_CURSOR_CHANGES,
-    ETCD_CURSOR_NOTHING,
-    ETCD_CURSOR_COMPACTED,
+    ETCD_CURSOR_NOTHING,   /* wait for `wake` */
+    ETCD_CURSOR_COMPACTED, /* the next changes or their previous values are not available */
     ETCD_CURSOR_FAILED
 };
 
@@ -78,14 +85,15 @@ struct etcd_batch {
     /* The changes of one revision, valid until the next call. Some may lie outside the range. */
     struct etcd_version *const *changes;
     size_t n;
-    uint64_t whole_at;        /* not below their revision; valid for etcd_cursor_reach */
-    uint64_t oldest_revision; /* for ETCD_CURSOR_COMPACTED; 0: not known */
+    /* The source had all changes up to this revision, which is not below that of the batch. */
+    uint64_t whole_at;
+    uint64_t oldest_revision; /* for ETCD_CURSOR_COMPACTED: where a watch can begin; 0: not known */
     struct etcd_error error;  /* for ETCD_CURSOR_FAILED */
 };
 
 /* After ETCD_CURSOR_CHANGES, call it again without waiting for `wake`. */
 enum etcd_cursor_status etcd_cursor_next(struct etcd_cursor *cursor, struct etcd_batch *ret_batch);
-/* Frees the batches that were returned, unless the mirror owns them. */
+/* Frees the changes that were returned, if they come from the cursor's own follower. */
 void etcd_cursor_forget(struct etcd_cursor *cursor);
 
 #endif

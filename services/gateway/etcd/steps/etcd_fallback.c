@@ -13,6 +13,8 @@ struct etcd_fallback etcd_fallback_of(struct etcd_reads *reads, struct etcd_op *
     return (struct etcd_fallback){
         .request = request,
         .op = op,
+        /* A request of several runs may have written already, so it is never redirected. A visible
+         * redirect is only for a read that names a revision. */
         .may_redirect =
             request->is_one_run && etcd_redirect_is_possible(request) &&
             (etcd_redirect_is_invisible(request) || (names_revision && !etcd_op_may_write(op))),
@@ -31,6 +33,7 @@ bool etcd_fallback_is_certain(const struct etcd_fallback *fallback)
            (revision < memory->revision || revision < memory->mirror.load.last_revision);
 }
 
+/* Notes, once, that the request has begun to wait. Its body identifies its repetitions. */
 static void begin_redirect(struct etcd_fallback *fallback)
 {
     if (fallback->redirect.since_ms == 0)
@@ -40,6 +43,8 @@ static void begin_redirect(struct etcd_fallback *fallback)
             exchange_body(fallback->request->exchange));
 }
 
+/* etcd_redirect.h decides when the client has waited enough. A visible redirect is delayed further
+ * while the read from the validators may still succeed in time. */
 static bool is_redirect_due(struct etcd_fallback *fallback)
 {
     const struct etcd_request *request = fallback->request;
@@ -67,8 +72,8 @@ enum etcd_fallback_step etcd_fallback_next(struct etcd_fallback *fallback)
     return ETCD_FALLBACK_ENDED;
 }
 
-/* Waiting would not help, because the keys do not fit. So unless another gateway serves the client,
- * it has to get the real error. */
+/* Waiting would not help, because the keys do not fit. A *stuck* client keeps coming back, which
+ * shows that no other gateway serves it, so it gets the real error instead of a redirect. */
 bool etcd_fallback_if_outgrown(struct etcd_fallback *fallback)
 {
     struct etcd_request *request = fallback->request;

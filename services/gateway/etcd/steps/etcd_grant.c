@@ -14,7 +14,9 @@
 #include "common/pure/governance/rules.h"
 #include "common/platform/os/mem.h"
 
-/* The cache holds the grant and the TTL of recent leases, so that a renewal needs no read. */
+/* The cache holds the grant and the TTL of recent leases, so that a renewal needs no query. It is
+ * set-associative: the ID selects one of CACHE_SETS sets (a prime), and each set keeps CACHE_WAYS
+ * entries, the most recently used first. */
 constexpr unsigned CACHE_SETS = 8191;
 constexpr unsigned CACHE_WAYS = 8;
 
@@ -31,8 +33,8 @@ struct etcd_lease etcd_grant_recall(const struct etcd_memory *memory, int64_t id
     return (struct etcd_lease){.id = id};
 }
 
-/* Returns the lease's cache entry. A new entry has no TTL, and replaces the least recently used one
- * of its set. */
+/* Moves the lease's cache entry to the front of its set, and returns it. If there is none, a new
+ * entry with `ttl_s` 0 replaces the least recently used one. */
 static struct etcd_lease *cached(const struct etcd_grant *grant)
 {
     struct etcd_memory *memory = grant->request->memory;
@@ -55,12 +57,16 @@ void etcd_grant_cancel(struct etcd_grant *grant)
     pending_cancel(&grant->pending);
 }
 
+/* Resets the struct for an operation on this ID. Returns false if the request was invalid, and has
+ * been answered with the error. */
 static bool begin(struct etcd_grant *grant, int64_t id)
 {
-    /* A stream of renewals would fill the request's arena, so this uses its own. */
+    /* A stream of renewals would fill the request's arena, so the resource's name is built in a
+     * temporary one. */
     struct etcd_arena arena = {.blocks = nullptr};
     struct etcd_parser parser = {.arena = &arena, .prefix = grant->request->parser.prefix};
 
+    /* While the caller uses leases, fewer of its large writes may run, so they delay no renewal. */
     etcd_large_writes_note_lease(&grant->request->memory->large_writes, clock_mono_ms());
     grant->lease = (struct etcd_lease){.id = id};
     grant->expires_ms = 0;
@@ -111,6 +117,9 @@ static json_t *payload_with_id(const struct etcd_grant *grant)
 
 /* ---- finding ---- */
 
+/* Reads one lease from the answer to the query. Returns false if `row` is nullptr, or if the lease
+ * was not granted through the etcd API, which writes the TTL into `holder`. The revision of a grant
+ * is its fencing token plus 1. */
 static bool read_row(struct etcd_grant *grant, const json_t *row)
 {
     const char *id = json_string_value(json_object_get(row, "id"));
@@ -139,9 +148,9 @@ static void on_found(void *state, struct apm2_call *call)
     bool exists = read_row(grant, json_array_get(rows, 0));
     bool is_foreign = !exists && json_array_size(rows) > 0;
     json_decref(body);
-    /* Anybody can take the name of a lease that has ended. For a renewal that counts as "gone",
-     * because an error would end the stream of keep-alives, and with it the client's other
-     * leases. */
+    /* Once a lease has ended, anybody can take its resource through another API (`is_foreign`). A
+     * renewal treats that as "gone", because an error would end the stream of keep-alives, and with
+     * it the client's other leases. */
     if (is_gone || (is_foreign && grant->found == begin_renewal)) {
         end(grant, false);
     } else if (exists) {
@@ -153,6 +162,7 @@ static void on_found(void *state, struct apm2_call *call)
     }
 }
 
+/* SINCE_RECOVERY makes the query omit a lease that was granted before the last recovery. */
 enum age { OF_ANY_AGE, SINCE_RECOVERY };
 
 static void find(struct etcd_grant *grant, enum age age, void (*found)(struct etcd_grant *grant))
@@ -213,7 +223,8 @@ static void begin_renewal(struct etcd_grant *grant)
     renew(grant);
 }
 
-/* The key's limit may allow the client's TTL, but not the margin that the gateway adds. */
+/* The caller's lease_ttl_max may allow the client's TTL, but not the margin on top of it. If the
+ * event was rejected as too long and had a margin, this drops the margin and returns true. */
 static bool may_fit_without_margin(struct etcd_grant *grant, const struct apm2_call *call)
 {
     if (etcd_call_rejection(call) != OUTCOME_LEASE_TTL_TOO_LONG)
@@ -232,9 +243,10 @@ static void give_up(struct etcd_grant *grant)
     etcd_request_fail(grant->request, &error);
 }
 
-/* Ends the operation if the receipt shows that the lease lasts long enough, and otherwise renews
- * it. The receipt may show a later state of the resource; if the grant has ended, the renewal finds
- * out. */
+/* Ends the operation if the receipt shows that the lease lasts long enough. Otherwise it renews the
+ * lease, with the term that etcd_term_settle has adjusted, or gives up after many attempts. The
+ * receipt may show a later state of the resource, with no lease or another one. The next renewal
+ * then reveals whether the grant has ended. */
 static void check_receipt(struct etcd_grant *grant, const struct apm2_call *call)
 {
     struct apm2_receipt receipt;
@@ -260,6 +272,7 @@ static void on_renewed(void *state, struct apm2_call *call)
     bool is_lost = outcome == OUTCOME_LEASE_LOST || outcome == OUTCOME_LEASE_NOT_HOLDER;
 
     if (is_lost && grant->is_from_cache) {
+        /* The cached grant has ended, but the same ID may have been granted again since. */
         cached(grant)->ttl_s = 0;
         grant->is_from_cache = false;
         find(grant, SINCE_RECOVERY, begin_renewal);
@@ -267,7 +280,9 @@ static void on_renewed(void *state, struct apm2_call *call)
         end(grant, false);
     } else if (outcome == OUTCOME_NO_RIGHT &&
                grant->expires_ms >= grant->asked_ms + 1000 * (uint64_t)grant->lease.ttl_s) {
-        end(grant, true); /* a caller that may not renew does not need grace */
+        /* The caller may not renew, but the lease already lasts long enough. Grace only gives time
+         * to renew, so it is not needed. */
+        end(grant, true);
     } else if (may_fit_without_margin(grant, call)) {
         renew(grant);
     } else if (etcd_request_check(grant->request, call)) {
@@ -276,8 +291,9 @@ static void on_renewed(void *state, struct apm2_call *call)
 }
 
 /* A client takes a successful renewal to mean that it still has all keys of the lease, such as its
- * lock. A recovery may have undone their puts and kept the lease, so no lease is renewed across a
- * recovery. Its keys stay until it expires, because an earlier holder may still rely on them. */
+ * lock. A recovery may have undone the puts of those keys but kept the lease, so a lease from
+ * before a recovery is never renewed. The lease's keys stay until it expires, because an earlier
+ * holder may still rely on them. */
 void etcd_grant_renew(struct etcd_grant *grant, int64_t id)
 {
     if (!begin(grant, id))
@@ -317,6 +333,7 @@ static void on_issued(void *state, struct apm2_call *call)
     if (!etcd_request_check(grant->request, call))
         return;
     apm2_call_receipt(call, &receipt);
+    /* The receipt shows no lease or a different one if the new lease has already ended. */
     if (!receipt.has_lease || etcd_term_ttl_of(receipt.lease.holder) != grant->lease.ttl_s) {
         end(grant, false);
         return;
@@ -331,6 +348,7 @@ void etcd_grant_issue(struct etcd_grant *grant, int64_t id, int64_t ttl_s)
 {
     struct etcd_arena *arena = &grant->request->arena;
 
+    /* The first limit is etcd's, and the second is APM2's. `begin` reports the arena's error. */
     if (ttl_s > ETCD_TTL_TOO_LARGE_S)
         etcd_arena_fail(arena, ETCD_TTL_TOO_LARGE);
     else if (ttl_s > ETCD_TTL_MAX_S)

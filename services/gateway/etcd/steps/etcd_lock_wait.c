@@ -4,7 +4,8 @@
 
 #include <stdio.h>
 
-/* The lease lasts this long if no key takes it over, for example because the client has hung up. */
+/* The TTL of the lock's lease. Normally the repeated put creates the key well within this time, and
+ * the key takes over the lock. If not, as when the client has hung up, the lease expires. */
 constexpr unsigned TAKE_OVER_WITHIN_MS = 8000;
 
 struct etcd_lock_wait_state {
@@ -28,6 +29,7 @@ static void on_acquired(void *state, struct apm2_call *call)
 {
     struct etcd_lock_wait *lock_wait = state;
 
+    /* The time in the queue does not count against the request's timeout. */
     etcd_request_extend(lock_wait->request);
     if (etcd_call_rejection(call) == OUTCOME_LEASE_NO_SESSION)
         lock_wait->done(lock_wait->state, &lease_not_found);
@@ -35,6 +37,8 @@ static void on_acquired(void *state, struct apm2_call *call)
         lock_wait->done(lock_wait->state, nullptr);
 }
 
+/* Runs when the search for the grant has ended. It queues for the lock's lease, for as long as the
+ * validators allow. */
 static void acquire(void *state)
 {
     struct etcd_lock_wait *lock_wait = state;
@@ -57,6 +61,8 @@ static void acquire(void *state)
         etcd_request_fail_for(request, &why);
 }
 
+/* Returns the lock whose key this change puts. The result's `resource` is the beginning of the
+ * key's name, or empty if the change is not the put of a lock's key. */
 static struct etcd_lock_name lock_of(const struct apm2_change *change)
 {
     return etcd_name_of_lock(span_of_text(change->name),
@@ -74,6 +80,7 @@ static void begin(struct etcd_lock_wait *lock_wait, const struct apm2_change *ke
     (void)snprintf(wait->resource, sizeof(wait->resource), "%.*s", (int)wait->lock.resource.size,
                    key->name);
     wait->grant = (struct etcd_grant){.request = request, .done = acquire, .state = lock_wait};
+    /* A waiter counts against the caller's limit of watches. Beyond it, the request has failed. */
     if (etcd_request_count_waiter(request))
         etcd_grant_find(&wait->grant, etcd_name_to_lease(request->parser.prefix, key->lease));
 }
@@ -87,6 +94,7 @@ bool etcd_lock_wait_start(struct etcd_lock_wait *lock_wait, const struct etcd_pl
     uint32_t n_keys = 0;
 
     for (uint32_t i = 0; i < plan->n_changes; i++)
+        /* A change with an entry in `ranges` deletes a range, so it creates no key. */
         if (plan->ranges[i] == nullptr && lock_of(&plan->changes[i]).resource.size > 0) {
             key = &plan->changes[i];
             n_keys++;

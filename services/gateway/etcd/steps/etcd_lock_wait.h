@@ -1,11 +1,14 @@
 /*
  * etcd_lock_wait - waits until a request may create the key of a lock.
  *
- * etcd's clients queue for a lock with keys, and native clients with the lease of the same name.
- * Validators refuse a new key while native clients wait, or else fencing tokens would not follow
- * the order of the holders (authority/apply/lock_key.h). The request then goes through two states:
- * *finding* the grant of its etcd lease, and *acquiring* the lock's lease with that grant as
- * session.
+ * etcd's clients queue for the lock NAME by creating keys NAME/LEASE. Native clients queue for the
+ * APM2 lease on the resource NAME, the *lock's lease*. Validators refuse a new key while native
+ * clients wait, or else fencing tokens would not follow the order of the holders
+ * (services/consensus/authority/apply/lock_key.h).
+ *
+ * The refused request therefore queues like a native client. It finds the grant of its etcd lease,
+ * and then acquires the lock's lease with that grant as its *session*, which means that the lock's
+ * lease ends if the grant does.
  *
  * For example, `apm2 lease hold` waits for `jobs`, and a put of jobs/7 gets LEASE_CONFLICT. The
  * request queues behind that client. When it has the lease, `done` runs and the put is repeated.
@@ -16,7 +19,7 @@
 #include "services/gateway/etcd/plan/etcd_plan.h"
 #include "services/gateway/etcd/steps/etcd_grant.h"
 
-/* A zeroed struct is idle. The caller sets the first three members. */
+/* A zeroed struct is idle. The owner sets the first three members. */
 struct etcd_lock_wait {
     struct etcd_request *request;
     void (*done)(void *state, const struct etcd_error *error); /* no error: write again */

@@ -6,8 +6,10 @@
 
 #include "common/platform/os/clock.h"
 
-/* The list asks for extra keys, because some of the current ones did not exist at the revision. */
+/* For a get with a limit, the list asks for twice the limit plus this many keys, because some of
+ * the current keys did not exist at the revision. */
 constexpr unsigned SPARE_KEYS = 64;
+/* How long similar reads are hopeless after one has given up. */
 constexpr unsigned PAUSE_MS = 3000;
 
 static uint64_t revision_of(const struct etcd_old_range *old_range)
@@ -49,6 +51,9 @@ bool etcd_old_range_is_hopeless(const struct etcd_old_range *old_range)
             clock_mono_ms() < memory->failed_old_range_ms + PAUSE_MS);
 }
 
+/* Once the sync and the list have ended, decides whether the read is DONE. A compacted revision
+ * needs no history, because the plan will refuse it. Otherwise the read gives up if the history
+ * grows too large, or if etcd_past has ended without reaching back to the revision. */
 static void check_progress(void *state)
 {
     struct etcd_old_range *old_range = state;
@@ -68,6 +73,7 @@ static void check_progress(void *state)
     }
 }
 
+/* Defers check_progress to the event loop, because it may stop the etcd_past that calls this. */
 static void wake(void *state)
 {
     struct etcd_old_range *old_range = state;
@@ -150,10 +156,13 @@ bool etcd_old_range_plan(struct etcd_old_range *old_range)
             ETCD_PLAN_ANSWER ||
         range->kind != ETCD_RANGE_MANY)
         return true;
-    /* If the list was cut short, the store lacks the later keys that have not changed, so count
-     * them in. */
+    /* The store has only the listed keys and those that have changed since the revision. The
+     * range's other keys existed at the revision too, so add their number: all current keys, minus
+     * the current keys in the store. */
     read->count += old_range->count -
                    etcd_store_count(store, range->from, range->to, old_range->present.revision);
+    /* The answer lacks no key if the list was complete, or if the answer reaches its limit without
+     * going beyond the last listed key. */
     if (old_range->last.text[0] == 0 ||
         (read->n == read->limit &&
          strcmp(read->objects[read->n - 1]->name, old_range->last.text) <= 0))

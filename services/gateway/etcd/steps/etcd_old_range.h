@@ -1,10 +1,10 @@
 /*
  * etcd_old_range - reads one range at an old revision from the validators, while the mirror loads.
  *
- * It lists the current keys into a small store, and has etcd_past.h add the range's history. Its
- * states are:
+ * It lists the range's current keys into a small store, and has etcd_past.h add their history back
+ * to the revision. Meanwhile a sync tells it whether that revision is compacted. Its states are:
  *
- *   IDLE     It has not started, or waits because the caller's other reads take all places.
+ *   IDLE     It has not started, or the caller already has ETCD_OLD_RANGES_MAX such reads.
  *   BUSY     The sync, the list or the history is still under way.
  *   DONE     etcd_old_range_plan can answer the request.
  *   FAILED   A call has failed, too much has changed since the revision, or it was stopped.
@@ -28,33 +28,37 @@ enum etcd_old_range_phase {
     ETCD_OLD_RANGE_FAILED,
 };
 
-/* A zeroed struct is idle. The caller sets the first two members, and polls `phase`. */
+/* A zeroed struct is idle. The owner sets the first two members, and polls `phase`. */
 struct etcd_old_range {
     struct etcd_reads *reads;
-    struct etcd_op *get; /* a range that names a revision */
+    struct etcd_op *get; /* a get that names a revision */
 
     enum etcd_old_range_phase phase;
     struct etcd_wait sync;
     struct pending list;
     struct timer timer;
-    uint64_t compacted;
-    struct etcd_follower present; /* only its store is used */
+    uint64_t compacted;           /* reads below this revision are refused */
+    struct etcd_follower present; /* holds the listed keys and their history; it has no watch */
     struct etcd_past past;
     bool has_synced, has_listed;
     uint64_t count;        /* the number of the range's current keys */
     struct etcd_name last; /* the last listed key; empty: the list is complete */
 };
 
-/* True if it has failed, or if a read of the same or a newer revision has just given up. */
+/* True if the read has failed. Also true before its start, if another of the caller's reads has
+ * just given up on the same or a newer revision, because this one needs at least as much
+ * history. */
 bool etcd_old_range_is_hopeless(const struct etcd_old_range *old_range);
-/* Starts the read if it is idle. It stays idle while it is hopeless or has no place. */
+/* Starts the read if it is idle, unless it is hopeless or the caller has too many such reads. */
 void etcd_old_range_start(struct etcd_old_range *old_range);
-/* In the phase DONE, plans the range as etcd_reads_plan does. Returns false, and fails, if the list
- * turns out to be too short. */
+/* In the phase DONE, plans the get as etcd_reads_plan does. If the list turns out to have too few
+ * keys for the answer, it returns false and sets the phase to FAILED. */
 bool etcd_old_range_plan(struct etcd_old_range *old_range);
 /* Frees everything, and sets the phase to FAILED. */
 void etcd_old_range_stop(struct etcd_old_range *old_range);
-/* Stops it too. For a few seconds, the caller's reads of this or an older revision are hopeless. */
+/* Works like etcd_old_range_stop. If the read was waiting for the history or the sync after its
+ * list had arrived, the caller's reads of this or an older revision become hopeless for a few
+ * seconds. */
 void etcd_old_range_give_up(struct etcd_old_range *old_range);
 
 #endif

@@ -13,11 +13,12 @@
 /* Another member can create the key again after each delete, so the check gives up eventually. */
 constexpr unsigned ROUNDS_MAX = 4;
 
-/* A copy of the key that the run has found, because the run frees its own. */
+/* A copy of the key that the run has found, because the run's result is freed before the check
+ * ends. */
 struct etcd_checked_key {
     struct etcd_name name;
     char lease[EVENT_RESOURCE_MAX + 1]; /* the lease that the key is named after */
-    uint64_t revision, created;
+    uint64_t revision, created;         /* the revisions of its last change and of its creation */
 };
 
 void etcd_owner_check_cancel(struct etcd_owner_check *check)
@@ -25,6 +26,8 @@ void etcd_owner_check_cancel(struct etcd_owner_check *check)
     pending_cancel(&check->pending);
 }
 
+/* Repeats the transaction, which finds the key again. etcd_owner_check_allows then recognises it by
+ * its creation revision. */
 static void accept_key(struct etcd_owner_check *check)
 {
     check->accepted = check->key->created;
@@ -42,8 +45,10 @@ static void refuse(const struct etcd_owner_check *check)
     etcd_request_fail(check->request, &error);
 }
 
-/* ---- deleting a key that is not the client's ---- */
+/* ---- step 4: deleting a key that is not the client's ---- */
 
+/* REVISION_MISMATCH means that the key has changed since it was read, so it is checked anew.
+ * LEASE_NOT_HOLDER means that it is bound to another caller's lease, and cannot be deleted. */
 static void on_deleted(void *state, struct apm2_call *call)
 {
     struct etcd_owner_check *check = state;
@@ -68,7 +73,7 @@ static void delete_key(struct etcd_owner_check *check)
                         (struct etcd_callback){&check->pending, on_deleted, check});
 }
 
-/* ---- checking a key that is bound to a lease of the right name ---- */
+/* ---- steps 2 and 3: checking the key's lease and grant ---- */
 
 static void on_claimed(void *state, struct apm2_call *call)
 {
@@ -106,8 +111,8 @@ static void claim_lease(struct etcd_owner_check *check, const uint8_t grant[APM2
     free(text);
 }
 
-/* The key is read from the validators, because a mirror does not know which grant it is bound
- * to. */
+/* Receives the key as the validators have it. The mirror's copy would not do, because the mirror
+ * does not know which grant a key is bound to. */
 static void on_key(void *state, struct apm2_call *call)
 {
     struct etcd_owner_check *check = state;
@@ -129,7 +134,7 @@ static void on_key(void *state, struct apm2_call *call)
         delete_key(check);
 }
 
-/* ---- outside joint namespaces any key is accepted, as in etcd ---- */
+/* ---- step 1: outside joint namespaces any key is accepted, as in etcd ---- */
 
 static void on_member(void *state, struct apm2_call *call)
 {
@@ -149,6 +154,7 @@ static void on_member(void *state, struct apm2_call *call)
         accept_key(check);
 }
 
+/* Asks which member the caller's signing key belongs to. The answer is empty if there is none. */
 static void ask_for_member(struct etcd_owner_check *check)
 {
     struct etcd_request *request = check->request;

@@ -16,7 +16,8 @@ void etcd_queue_release(void *state)
     etcd_request_release(&queue->request);
 }
 
-static ProtobufCBinaryData with_last(struct etcd_queue *queue, struct span name, uint8_t last)
+/* Returns a copy of the name with one byte appended. */
+static ProtobufCBinaryData append_byte(struct etcd_queue *queue, struct span name, uint8_t last)
 {
     uint8_t *bytes = etcd_arena_new(&queue->request.arena, name.size + 1, 1);
 
@@ -28,8 +29,9 @@ static ProtobufCBinaryData with_last(struct etcd_queue *queue, struct span name,
 void etcd_queue_name(struct etcd_queue *queue, ProtobufCBinaryData name)
 {
     etcd__range_request__init(&queue->all);
-    queue->all.key = with_last(queue, etcd_span(name), '/');
-    queue->all.range_end = with_last(queue, etcd_span(name), '/' + 1);
+    /* The range from "NAME/" up to "NAME0" holds exactly the keys that begin with "NAME/". */
+    queue->all.key = append_byte(queue, etcd_span(name), '/');
+    queue->all.range_end = append_byte(queue, etcd_span(name), '/' + 1);
     queue->all.sort_target = ETCD__RANGE_REQUEST__SORT__CREATE;
     queue->all.sort_order = ETCD__RANGE_REQUEST__ORDER__ASCEND;
 }

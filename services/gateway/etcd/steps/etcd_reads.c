@@ -7,14 +7,18 @@
 
 #include "common/platform/os/mem.h"
 
-/* Without a mirror, a request is *small* while it has few items and each of its lists is short.
- * Only a few large ones run at once, which bounds the memory that one caller's reads can take. */
+/* Without a mirror, a request is *small* while it has at most SMALL_ITEMS_MAX compares and
+ * operations, and each of its lists fits into SMALL_LIST_BYTES_MAX. Otherwise it is *large*. Only a
+ * few large ones run at once, which bounds the memory that one caller's reads can take. */
 constexpr unsigned SMALL_ITEMS_MAX = 16;
 constexpr unsigned SMALL_LIST_BYTES_MAX = 64u * 1024u;
 constexpr unsigned LARGE_REQUESTS_MAX = 2;
+/* How often a waiting large request checks whether it may run. */
 constexpr unsigned TURN_PAUSE_MS = 5;
+/* A request may scan this many keys, however small the mirror is. */
 constexpr unsigned ROWS_MIN = 200000;
 
+/* The libapm2 call for one read. It has the same index in `readings` as the read in the plan. */
 struct etcd_reading {
     struct pending pending;
     struct etcd_reads *reads;
@@ -53,6 +57,7 @@ size_t etcd_reads_rows_max(const struct etcd_mirror *mirror)
     return ROWS_MIN + 2 * mirror->follower.store.index.n_keys;
 }
 
+/* True if the read needs no more objects, so that the rest of the range only has to be counted. */
 static bool is_full(const struct etcd_read *read)
 {
     return read->only_counts || (read->limit != 0 && read->n == read->limit);
@@ -61,13 +66,15 @@ static bool is_full(const struct etcd_read *read)
 static void add_object(struct etcd_read *read, const struct apm2_object *object)
 {
     read->count++;
-    if ((read->n & (read->n + 1)) == 0) /* double the array when it is full */
+    /* The capacity is 0, 1, 3, 7 and so on, so the array is full when n + 1 is a power of two. */
+    if ((read->n & (read->n + 1)) == 0)
         read->objects =
             mem_resize((void *)read->objects, (2 * read->n + 1) * sizeof(struct apm2_object *));
     read->objects[read->n++] = object;
 }
 
-/* The revision is not checked here, because the plan refuses one that is too old or too new. */
+/* Performs one read at the revision that it names (`at`), or else at `revision`. It reports no
+ * error for a revision that is too old or too new, because the plan refuses those. */
 static void read_store(const struct etcd_store *store, struct etcd_read *read, uint64_t revision)
 {
     const struct etcd_range *range = read->range;
@@ -124,6 +131,7 @@ static size_t text_size(const char *text)
     return text != nullptr ? strlen(text) + 1 : 0;
 }
 
+/* Copies the bytes to *room, advances *room, and returns the copy. nullptr stays nullptr. */
 static void *append_bytes(char **room, const void *bytes, size_t size)
 {
     if (bytes == nullptr)
@@ -132,8 +140,8 @@ static void *append_bytes(char **room, const void *bytes, size_t size)
     return memcpy(*room - size, bytes, size);
 }
 
-/* Copies the list into one allocation, because the library frees it with the call. Returns the
- * size. */
+/* Copies the list, because libapm2 frees it with the call. One allocation holds the pointers, then
+ * the objects, then their strings and values. Returns the size. */
 static size_t copy_objects(const struct apm2_objects *found, struct etcd_read *read)
 {
     size_t size = found->n * (sizeof(struct apm2_object *) + sizeof(struct apm2_object));
@@ -157,6 +165,8 @@ static size_t copy_objects(const struct apm2_objects *found, struct etcd_read *r
     return size;
 }
 
+/* Starts the reads again as a large request, or waits until the caller has fewer of those. The wait
+ * fails only if the validators do not answer and the request's time is up. */
 static void become_large(void *state)
 {
     struct etcd_reads *reads = state;
@@ -198,6 +208,7 @@ static void on_read(void *state, struct apm2_call *call)
     const struct apm2_objects *found = apm2_call_objects(call);
     read->is_done = true;
     read->revision = found->revision;
+    /* An empty range is listed only to learn the current revision. */
     if (read->range->kind == ETCD_RANGE_EMPTY)
         found = &none;
     read->count = found->count;
@@ -208,6 +219,7 @@ static void on_read(void *state, struct apm2_call *call)
         etcd_reads_fetch(reads);
 }
 
+/* An empty range selects ETCD_NO_NAME, which no key has. ETCD_NAMES_END means "no upper bound". */
 struct apm2_selection etcd_reads_select(const struct etcd_range *range)
 {
     if (range->kind != ETCD_RANGE_MANY)
@@ -232,13 +244,15 @@ static void start_read(struct etcd_reads *reads, const struct etcd_read *read,
                       (struct etcd_callback){&reading->pending, on_read, reading});
 }
 
-/* Reads that start together are likely to be answered at the same revision. But lists that may be
- * long run one after the other, to bound the memory. */
+/* Starts the reads together, so that they are likely to be answered at the same revision. Only the
+ * lists of a large request that may return many keys run one after the other, to bound the memory.
+ * on_read calls this function again when all started reads have ended. */
 void etcd_reads_fetch(struct etcd_reads *reads)
 {
     const struct etcd_plan *plan = reads->plan;
     bool has_long_list = false;
 
+    /* `reads_max` is the number of compares and operations, plus 1. */
     if (!reads->is_large && plan->reads_max > SMALL_ITEMS_MAX + 1) {
         become_large(reads);
         return;

@@ -1,4 +1,4 @@
-/* Drives one range, put, delete or transaction from parsing to its answer. Every wait leads back to
+/* Drives one get, put, delete or transaction from parsing to its answer. Every wait leads back to
  * `decide`, which takes the next step. etcd_run.h describes the states. */
 #include "services/gateway/etcd/steps/etcd_run.h"
 
@@ -13,7 +13,8 @@
 #include "services/gateway/etcd/plan/etcd_rights.h"
 #include "services/gateway/etcd/steps/etcd_totals.h"
 
-constexpr unsigned LOAD_PAUSE_MS = 25;
+constexpr unsigned LOAD_PAUSE_MS = 25; /* how often a run checks on the mirror's load */
+/* The interval of late retries, and of checks while queued. */
 constexpr unsigned PAUSE_MAX_MS = 100;
 
 static void decide(void *state);
@@ -23,6 +24,7 @@ static struct etcd_mirror *mirror_of(const struct etcd_run *run)
     return &run->request->memory->mirror;
 }
 
+/* Takes the run out of the caller's large writes, and resumes the queued runs that may go next. */
 static void end_large_write(struct etcd_run *run)
 {
     struct etcd_large_writes *writes = &run->request->memory->large_writes;
@@ -68,6 +70,8 @@ static bool may_mirror_help(const struct etcd_run *run, const struct etcd_error 
            run->is_fetching && run->written == 0;
 }
 
+/* Passes the error to `done`, unless a mirror may avoid it. The run then starts again on the
+ * mirror, or redirects the client if this gateway's mirror is outgrown. */
 static void fail(struct etcd_run *run, const struct etcd_error *error)
 {
     struct etcd_error told = *error;
@@ -87,7 +91,7 @@ static void fail(struct etcd_run *run, const struct etcd_error *error)
         run->done(run->request, &(struct etcd_result){.error = &told});
 }
 
-static void fail_in_line(void *run)
+static void fail_queued(void *run)
 {
     static const struct etcd_error crowded = {
         ETCD_UNAVAILABLE, "too few validators answer the requests before this one"};
@@ -95,18 +99,20 @@ static void fail_in_line(void *run)
     fail(run, &crowded);
 }
 
-static void retry_in_line(struct etcd_run *run, uint64_t pause_ms, void (*again)(void *state))
+/* Waits for the caller's earlier requests. That time is not limited while the validators answer. */
+static void retry_queued(struct etcd_run *run, uint64_t pause_ms, void (*again)(void *state))
 {
     end_large_write(run);
     etcd_reads_forget(&run->reads);
     if (!etcd_request_stay_in_line(run->request))
-        fail_in_line(run);
+        fail_queued(run);
     else
         timer_start(&run->pause, run->request->caller, pause_ms, again, run);
 }
 
-/* Returns false if the run has failed, or will try again later. It is also called before the write,
- * because a request must not take effect and then be refused. */
+/* Returns false if the answer is too large, which fails the run, or has to wait for bulk room. It
+ * is also called before the write, because a request must not take effect and then be refused.
+ * After a write without a mirror the answer cannot wait, because its reads cannot be repeated. */
 static bool has_room_for_answer(struct etcd_run *run)
 {
     size_t size = etcd_totals_answer_bytes(run->op);
@@ -115,7 +121,7 @@ static bool has_room_for_answer(struct etcd_run *run)
         fail(run, &(struct etcd_error){.kind = ETCD_ANSWER_TOO_LARGE});
     else if (size > EXCHANGE_BULK_BYTES && !exchange_has_bulk_room(run->request->exchange) &&
              (run->written == 0 || run->plan.has_mirror))
-        retry_in_line(run, EXCHANGE_BULK_PAUSE_MS, decide);
+        retry_queued(run, EXCHANGE_BULK_PAUSE_MS, decide);
     else
         return true;
     return false;
@@ -163,6 +169,8 @@ static void await(struct etcd_run *run, uint64_t revision)
 static void on_synced(void *state, const struct etcd_error *error)
 {
     struct etcd_run *run = state;
+    /* Without a leader, a serializable read may use the mirror as it is, unless the client
+     * objects. */
     const bool may_be_stale = error != nullptr && error->kind == ETCD_NO_LEADER &&
                               !etcd_demands_leader(run->request->exchange);
 
@@ -176,7 +184,7 @@ static bool is_synced(const struct etcd_run *run)
     return run->synced != 0 && mirror_of(run)->follower.revision >= run->synced - 1;
 }
 
-static void refresh(void *state)
+static void sync_and_decide(void *state)
 {
     struct etcd_run *run = state;
 
@@ -209,7 +217,8 @@ static void await_load(struct etcd_run *run)
     }
 }
 
-/* The pause is random, so that requests for one key do not collide again. */
+/* Starts another attempt, usually because the keys that this one read have changed. The pause is
+ * random, so that requests for one key do not collide again. Its bound doubles from 1 to 128 ms. */
 static void retry(struct etcd_run *run)
 {
     uint32_t longest_ms = run->n_retries < 8 ? 1u << run->n_retries : PAUSE_MAX_MS;
@@ -218,8 +227,8 @@ static void retry(struct etcd_run *run)
     list_remove(&run->pin.link);
     run->n_retries++;
     if (etcd_request_left_ms(run->request) > PAUSE_MAX_MS) {
-        timer_start(&run->pause, run->request->caller, randombytes_uniform(longest_ms), refresh,
-                    run);
+        timer_start(&run->pause, run->request->caller, randombytes_uniform(longest_ms),
+                    sync_and_decide, run);
         return;
     }
     (void)etcd_error_explain(&error, ETCD_UNAVAILABLE,
@@ -231,8 +240,9 @@ static void retry(struct etcd_run *run)
 
 /* ---- writing ---- */
 
-/* Returns true if the run should try again. Some rejections show that it chose the wrong way to
- * write. Each of them sets a flag that changes the next attempt, and is retried only once. */
+/* Returns true if the run should try again. REVISION_MISMATCH (outdated reads) is always retried.
+ * The other rejections here show that the run chose the wrong way to write. Each sets a flag that
+ * changes the next attempt (etcd_run.h), and is retried only once. */
 static bool adapt_to_rejection(struct etcd_run *run, enum outcome outcome)
 {
     bool *flag = nullptr;
@@ -249,7 +259,8 @@ static bool adapt_to_rejection(struct etcd_run *run, enum outcome outcome)
     return true;
 }
 
-/* The alarm for a full store ends with a delete, or with a write as large as the refused one. */
+/* After a successful write, clears etcd's alarm NOSPACE if the write has deleted something, or was
+ * at least as large as the one whose rejection raised the alarm. */
 static void update_space_alarm(const struct etcd_run *run)
 {
     struct etcd_memory *memory = run->request->memory;
@@ -266,7 +277,7 @@ static void on_lock_wait(void *run, const struct etcd_error *error)
     if (error != nullptr)
         fail(run, error);
     else
-        refresh(run);
+        sync_and_decide(run);
 }
 
 static void await_lock(struct etcd_run *run)
@@ -289,7 +300,7 @@ static void on_write(void *state, struct apm2_call *call)
         run->request->has_written = run->plan.n_changes > 0;
         run->written = run->request->has_written ? apm2_call_revision(call) : 0;
         exchange_note_revision(run->request->exchange, run->written);
-        if (run->plan.has_mirror)
+        if (run->plan.has_mirror) /* `decide` then continues with answer_written */
             await(run, run->written - 1);
         else
             answer(run, apm2_call_revision(call));
@@ -298,9 +309,11 @@ static void on_write(void *state, struct apm2_call *call)
     } else if (adapt_to_rejection(run, etcd_call_rejection(call))) {
         retry(run);
     } else {
+        /* For LEASE_LOST, `error` stays etcd's "lease not found". */
         if (etcd_call_rejection(call) != OUTCOME_LEASE_LOST)
             (void)etcd_error_explain(&error, etcd_error_of_name(why.error), "%s (%s)", why.text,
                                      why.error);
+        /* Raise the alarm NOSPACE, unless only one lease has too many keys. */
         if (error.kind == ETCD_NO_SPACE && etcd_call_rejection(call) != OUTCOME_OBJECT_LEASE_FULL) {
             run->request->memory->n_refused_bytes = run->n_write_bytes;
             run->request->memory->n_refused_keys = run->plan.n_changes;
@@ -327,6 +340,7 @@ static size_t large_bytes_of(const struct object_edits *edits)
     return size > EVENT_BYTES_MAX ? size : 0;
 }
 
+/* Checks periodically whether a queued large write has run out of time. */
 static void stay_in_line(void *state)
 {
     struct etcd_run *run = state;
@@ -334,7 +348,7 @@ static void stay_in_line(void *state)
     if (etcd_request_stay_in_line(run->request))
         timer_start(&run->pause, run->request->caller, PAUSE_MAX_MS, stay_in_line, run);
     else
-        fail_in_line(run);
+        fail_queued(run);
 }
 
 /* Returns false if a large write has to queue. Another run's end_large_write then resumes it. */
@@ -351,6 +365,8 @@ static bool may_write_now(struct etcd_run *run, const struct object_edits *edits
     return false;
 }
 
+/* Submits the edits, unless the run has to wait or fail. With a mirror, the answer is planned again
+ * after the write, so the reads are dropped and the mirror's history is pinned. */
 static void start_write(struct etcd_run *run, const struct object_edits *edits)
 {
     if (may_write_now(run, edits) && has_room_for_answer(run)) {
@@ -391,7 +407,8 @@ static void on_fetched(void *state, const struct etcd_error *error)
     case ETCD_PLAN_REFUSE:
         answer(run, run->plan.revision);
         break;
-    /* If a second read is torn too, a write without changes checks the reads. */
+    /* The reads are torn: they came from different revisions, and may never have been true
+     * together. If that recurs, a write without changes has the validators check them at once. */
     case ETCD_PLAN_TORN:
         if (run->n_retries > 0 && !run->is_write_denied && etcd_plan_can_expect(&run->plan))
             write_plan(run);
@@ -406,12 +423,15 @@ static void on_fetched(void *state, const struct etcd_error *error)
 
 /* ---- with the mirror ---- */
 
+/* Plans the op at the mirror's revision, either to be sent whole or to be evaluated here. */
 static enum etcd_verdict plan_now(struct etcd_run *run, bool is_for_validators)
 {
     run->plan.is_for_validators = is_for_validators;
     return etcd_reads_plan(&run->reads, run->op, mirror_of(run)->follower.revision);
 }
 
+/* The trial of sending the op whole. If the op writes and edits can express it, they are put in
+ * `ret_edits`. UNFIT means that it has to be evaluated on the mirror instead. */
 static void try_whole(struct etcd_run *run, struct etcd_facts *facts,
                       struct object_edits *ret_edits)
 {
@@ -430,9 +450,11 @@ static void try_whole(struct etcd_run *run, struct etcd_facts *facts,
     }
     const bool exceeds = run->op->kind == ETCD_OP_TXN && run->plan.error.kind == ETCD_UNIMPLEMENTED;
     facts->whole = exceeds ? ETCD_TRIAL_UNFIT : ETCD_TRIAL_ANSWERS;
+    /* If the mirror's floor is the limit, and not a compaction, the load may bring the revision. */
     facts->needs_more = run->plan.error.kind == ETCD_COMPACTED && compacted < store->floor;
 }
 
+/* Builds the answer of a write, by evaluating the op on the mirror at the revision before it. */
 static void answer_written(struct etcd_run *run)
 {
     static const struct etcd_error lost = {
@@ -479,7 +501,7 @@ static bool take_step(struct etcd_run *run, struct etcd_facts *facts, struct obj
             plan_now(run, false) == ETCD_PLAN_WRITE ? ETCD_TRIAL_WRITES : ETCD_TRIAL_ANSWERS;
         return true;
     case ETCD_STEP_SYNC:
-        refresh(run);
+        sync_and_decide(run);
         break;
     case ETCD_STEP_AWAIT_LOAD:
         await_load(run);
@@ -488,6 +510,7 @@ static bool take_step(struct etcd_run *run, struct etcd_facts *facts, struct obj
         on_fetched(run, nullptr);
         break;
     case ETCD_STEP_WRITE_WHOLE:
+        /* A trial on the mirror has replaced the plan since, so make the whole one again. */
         if (!run->plan.is_for_validators)
             (void)plan_now(run, true);
         start_write(run, whole);

@@ -1,14 +1,23 @@
 /*
- * etcd_run - carries out one range, put, delete or transaction, and passes the result to `done`.
+ * etcd_run - carries out one get, put, delete or transaction, and passes the result to `done`.
  *
- * etcd_choice.h chooses each step. Between the steps, a run waits in one of these states:
+ * An op is evaluated in one of three ways:
+ *
+ *   whole       The validators get the op with its compares and both branches, and evaluate it.
+ *   on mirror   The gateway evaluates it on the mirror, and writes the resulting changes on the
+ *               condition that the keys which it has read are unchanged.
+ *   fetched     The same, but on keys that the gateway reads from the validators.
+ *
+ * etcd_choice.h chooses each step from the *facts* about the run. Some steps are *trials*, which
+ * plan the op in one way and only add the result to the facts. Between the steps, a run waits in
+ * one of these states, using the member in parentheses:
  *
  *   syncing    The mirror catches up with the validators, so that a read is linearizable (`wait`).
  *   loading    The request needs what the mirror is still loading (`fallback`).
  *   fetching   There is no mirror, and keys are being read from the validators (`reads`).
  *   queued     It waits behind the caller's other large writes or answers (`pause`).
  *   writing    Its event has been submitted (`write`).
- *   locking    Its key of a lock has to wait behind other kinds of clients (`lock_wait`).
+ *   locking    It creates a lock's key, and has to wait behind native clients (`lock_wait`).
  *   written    The mirror catches up with the revision before the write, for the answer (`wait`).
  *
  * For example, a transaction compares a key and puts it. The validators evaluate it whole, and
@@ -34,12 +43,13 @@ typedef void etcd_run_fn(void *state, const struct etcd_result *result);
 
 /* A zeroed run is idle. */
 struct etcd_run {
-    /* Also the argument of `done`; the first member of a handler's state. */
+    /* `done` gets this pointer as `state`, so a handler makes the request the first member of its
+     * state. */
     struct etcd_request *request;
     etcd_run_fn *done;
     struct etcd_arena arena;
     struct etcd_parser parser;
-    size_t n_charged;
+    size_t n_charged; /* the bytes of `arena` that count against the caller's memory limit */
     struct etcd_op *op;
     struct etcd_plan plan;
     struct etcd_reads reads;
@@ -47,18 +57,19 @@ struct etcd_run {
     struct etcd_wait wait;
     struct etcd_lock_wait lock_wait;
     struct pending write;
-    size_t n_write_bytes;
+    size_t n_write_bytes; /* the size of the names and values in its write */
     struct etcd_pin pin;
     struct timer pause;
     uint64_t written; /* the revision of its write; 0: none yet */
     uint64_t synced;  /* the revision of its last sync, plus 1; 0: none yet */
     uint32_t n_retries;
-    struct etcd_large_write large_write;
-    /* Rejections that earlier attempts got: no right, clashing writes, a range that was too
-     * large. */
-    bool is_write_denied, has_clashed, has_exceeded_range;
-    bool is_fetching;  /* this attempt runs without a mirror */
-    bool needs_mirror; /* an attempt without a mirror has hit a limit */
+    struct etcd_large_write large_write; /* its entry in the caller's queue of large writes */
+    /* Rejections that earlier attempts got, and what they change in the next attempt. */
+    bool is_write_denied; /* no right to write: no empty write is used to check reads */
+    bool has_clashed;     /* clashing writes, or an object with a type: the op is not sent whole */
+    bool has_exceeded_range; /* a range had more keys than declared: declare the maximum */
+    bool is_fetching;        /* this attempt runs without a mirror */
+    bool needs_mirror;       /* an attempt without a mirror has hit a limit */
 };
 
 /* `message` is as for etcd_parse, and its values have to outlive the run. `done` may be called

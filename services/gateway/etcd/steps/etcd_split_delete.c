@@ -1,4 +1,5 @@
-/* Deletes a large range in parts, by using one run alternately to list keys and to delete them. */
+/* Deletes a large range in parts. One struct etcd_run alternately executes a get, which finds the
+ * end of the next part, and a delete of that part. */
 #include "services/gateway/etcd/steps/etcd_split_delete.h"
 
 #include <inttypes.h>
@@ -20,7 +21,7 @@ static void list_part(void *state)
 {
     struct etcd_split_delete *split = state;
 
-    etcd_request_extend(split->request);
+    etcd_request_extend(split->request); /* each part gets the whole timeout */
     etcd_run_start(split->run, split->request, &split->list, split->run->done);
 }
 
@@ -51,7 +52,7 @@ void etcd_split_delete_start(struct etcd_split_delete *split, struct etcd_run *r
     split->list.range_end = asked->range_end;
     split->list.limit = PART_KEYS + 1;
     split->list.keys_only = true;
-    split->request->is_one_run = false;
+    split->request->is_one_run = false; /* forbids a redirect, since some parts may be deleted */
     schedule(split, list_part);
 }
 
@@ -65,7 +66,8 @@ static void fail(struct etcd_split_delete *split, const struct etcd_error *error
 {
     struct etcd_error told = *error;
 
-    /* Any other kind of error would tell the client that nothing has changed. */
+    /* Once keys are deleted, the error says how many, and becomes ETCD_UNDECIDED, because most
+     * other kinds tell a client that nothing has changed. Only ETCD_DENIED keeps its kind. */
     if (split->sum.deleted > 0)
         (void)etcd_error_explain(&told, error->kind == ETCD_DENIED ? ETCD_DENIED : ETCD_UNDECIDED,
                                  "the first %" PRId64
@@ -79,7 +81,8 @@ static ProtobufCBinaryData copy_to_arena(struct etcd_split_delete *split, Protob
     return etcd_bytes(etcd_arena_copy(&split->request->arena, bytes.data, bytes.len), bytes.len);
 }
 
-/* The last listed key is the first one of the next part. */
+/* Sets the bounds of the next part. A full list's last key is the exclusive end of this part, and
+ * the start of the next one. A shorter list makes this the last part. */
 static void on_listed(struct etcd_split_delete *split, const Etcd__RangeResponse *found)
 {
     split->is_last = found->n_kvs < (size_t)split->list.limit;
@@ -87,6 +90,8 @@ static void on_listed(struct etcd_split_delete *split, const Etcd__RangeResponse
     split->part.range_end = split->is_last
                                 ? split->asked->range_end
                                 : copy_to_arena(split, found->kvs[found->n_kvs - 1]->key);
+    /* A part that ends at its own start would make no progress. That happens only with objects that
+     * were written outside the etcd API, whose names are not the exact encoding of a key. */
     if (split->is_last || !span_eq(etcd_span(split->part.range_end), etcd_span(split->part.key)))
         schedule(split, delete_part);
     else
@@ -100,6 +105,8 @@ static bool has_room_for_previous(const struct etcd_split_delete *split)
     return split->n_previous_bytes <= split->previous_bytes_max;
 }
 
+/* Adds a part's previous values to the answer, until their size exceeds the limit. The delete then
+ * still goes on to the end of the range, where on_deleted reports the error. */
 static void keep_previous(struct etcd_split_delete *split, const Etcd__DeleteResponse *deleted)
 {
     Etcd__DeleteResponse *sum = &split->sum;
@@ -141,6 +148,7 @@ void etcd_split_delete_take(struct etcd_split_delete *split, const struct etcd_r
     } else if (result->error == nullptr) {
         on_deleted(split, result);
     } else if (etcd_split_delete_can_help(split->run, result->error) && split->list.limit > 2) {
+        /* Halve the part. The limit is one more than the keys of a part, so 2 is the smallest. */
         split->list.limit = split->list.limit / 2 + 1;
         schedule(split, list_part);
     } else {

@@ -1,5 +1,6 @@
 /* Walks the branches that an evaluated request has taken, to size its answer and to count it in the
- * metrics. */
+ * metrics. An op's `get` and `txn` are zeroed unless it is of that kind, so the code reads them
+ * without checking the kind: any op but a transaction has two empty branches. */
 #include "services/gateway/etcd/steps/etcd_totals.h"
 
 #include <string.h>
@@ -13,6 +14,7 @@ size_t etcd_totals_answer_bytes(const struct etcd_op *op)
 
     for (size_t i = 0; i < branch->n; i++)
         size += etcd_totals_answer_bytes(&branch->ops[i]);
+    /* A put or delete returns keys only if the client wants the previous values. */
     if (read == nullptr || op->get.is_count_only ||
         (op->kind != ETCD_OP_GET && !op->wants_previous))
         return size;
@@ -22,6 +24,9 @@ size_t etcd_totals_answer_bytes(const struct etcd_op *op)
         size += each;
         largest = each > largest ? each : largest;
     }
+    /* A get returns at most `limit` keys, so limit * largest is a bound too. The division tests
+     * whether that bound is the smaller one, without the risk of overflow; + 1 avoids dividing by
+     * 0. */
     return op->get.limit > 0 && (uint64_t)op->get.limit < size / (largest + 1)
                ? largest * (size_t)op->get.limit
                : size;

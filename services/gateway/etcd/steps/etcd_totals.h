@@ -1,6 +1,9 @@
 /*
- * etcd_totals - totals over the operations that an evaluated request has executed. Of a
- * transaction, only the branch that was taken counts. etcd_run.c uses them before it answers.
+ * etcd_totals - the size of an op's answer, and the metrics of the ops that it has executed.
+ *
+ * etcd_run.c uses both after planning. The plan leaves two results in each op's `taken`:
+ * `has_succeeded` says which branch of a transaction was taken, and only that branch counts.
+ * `read` has the keys that a get, put or delete has found, and is nullptr if it has read nothing.
  */
 #ifndef APM2_ETCD_TOTALS_H
 #define APM2_ETCD_TOTALS_H

@@ -13,6 +13,7 @@ struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__
 {
     struct etcd_watcher *watcher = mem_new(1, sizeof(*watcher));
     struct etcd_parser parser = {.arena = &watcher->arena, .space = request->parser.space};
+    /* As in etcd, an empty key stands for the smallest key, which is one zero byte. */
     const struct span key = asked->key.len > 0 ? etcd_span(asked->key) : span_of("", 1);
 
     watcher->form = key_space_form_of_key(parser.space, key);
@@ -49,6 +50,7 @@ struct event {
     Etcd__KeyValue kv, previous;
 };
 
+/* Fills in etcd's event for one change, with the previous value if the client wants it. */
 static void describe(const struct etcd_watcher *watcher, struct etcd_arena *arena,
                      const struct etcd_version *change, struct event *event)
 {
@@ -62,9 +64,10 @@ static void describe(const struct etcd_watcher *watcher, struct etcd_arena *aren
     event->message.prev_kv = &event->previous;
 }
 
-/* The changes of one revision form one message, so that a client never resumes in the middle of it.
- * A client that accepts fragments joins them itself. Returns false if the message is too large for
- * JSON. */
+/* Sends the changes of one revision as one message, so that a client never resumes in the middle of
+ * a revision. A client that accepts fragments may get several messages, and joins them itself; all
+ * but the last have `fragment` set. Returns false if the client uses JSON and the message is too
+ * large for that. */
 static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *batch)
 {
     Etcd__WatchResponse response = ETCD__WATCH_RESPONSE__INIT;
@@ -101,7 +104,8 @@ static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *ba
     return fits;
 }
 
-/* Estimates the batch's size. It stops counting once the message counts as large. */
+/* Estimates the size of the batch's message. It stops counting above EXCHANGE_BULK_BYTES, because
+ * all larger messages need the same thing, namely bulk room. */
 static size_t measure(const struct etcd_watcher *watcher, const struct etcd_batch *batch)
 {
     size_t size = 0;
@@ -133,7 +137,8 @@ enum etcd_cursor_status etcd_watcher_send(struct etcd_watcher *watcher,
             etcd_cursor_wake_in(&watcher->cursor, EXCHANGE_BULK_PAUSE_MS);
             return status;
         }
-        /* The client has to list again, and watch from there. */
+        /* A revision that is too large to send ends the watch as compacted. The client then lists
+         * the keys again, and watches from a later revision. */
         if (!send_batch(watcher, ret_batch)) {
             ret_batch->oldest_revision = watcher->cursor.revision + 1;
             watcher->cursor.revision--;
