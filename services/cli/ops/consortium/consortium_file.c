@@ -1,4 +1,5 @@
-/* The look-ups in a parsed consortium file, its release, and the error that names a place in it. */
+/* Frees a parsed consortium file, looks up its members and types, and builds the error that
+ * names a place in it. */
 #include "services/cli/ops/consortium/consortium_file.h"
 
 #include <stdlib.h>

@@ -1,5 +1,6 @@
-/* The last step of reading a consortium's file. It refuses keys and validators that are used twice,
- * and private prefixes that overlap others. */
+/* The last step of parsing a consortium's file. It refuses a key or validator that two members
+ * claim, duplicate grants, too many grants for one key, and prefixes that must not overlap. A
+ * function that returns false has filled in the error. */
 #include "services/cli/ops/consortium/consortium_file.h"
 
 #include "common/pure/base/hash.h"
@@ -9,12 +10,13 @@ constexpr unsigned GRANTS_OF_KEY_MAX = 64;
 
 struct check {
     struct consortium_file *file;
-    json_t *owners; /* maps each key or validator to [owner, place] of its first use */
+    json_t *owners; /* maps the `what` of record_use to [owner, place] of its first use */
     struct command_error *error;
 };
 
-/* Records a use of a key or a validator, and refuses it if another owner has used it before. With
- * an `owner` of nullptr, every other use is refused. */
+/* Records a use of the key or validator that the text `what` describes. `owner` is the member that
+ * uses it, or "" for a key of no member; one owner may use it many times. An `owner` of nullptr
+ * means that it may appear only once, as a T0 key or a validator must. */
 static bool record_use(const struct check *check, const char *what, const char *owner,
                        const char *place)
 {
@@ -53,8 +55,8 @@ static bool check_member(const struct check *check, const struct file_member *me
     return is_good;
 }
 
-/* Returns the member under which the file lists this key anywhere, or "". An approver that is
- * listed without a member belongs to that one. */
+/* Returns the member under which the file lists this key, as the member's own key or as an
+ * approver, or else "". */
 static const char *owner_of(const struct consortium_file *file, const struct key *key)
 {
     for (uint32_t i = 0; i < file->n_members; i++)
@@ -66,6 +68,7 @@ static const char *owner_of(const struct consortium_file *file, const struct key
     return "";
 }
 
+/* Checks two different grants against each other. Each pair is checked in both orders. */
 static bool check_pair(const struct check *check, const struct file_grant *grant,
                        const struct file_grant *other)
 {
@@ -79,6 +82,8 @@ static bool check_pair(const struct check *check, const struct file_grant *grant
         !text_eq(grant->key_name, other->key_name))
         return file_refuse(check->file, check->error, other->place,
                            "this key has another name in %s", grant->place);
+    /* A private prefix may overlap only readers' grants and other private grants of the same
+     * key. */
     if (grant->kind != GRANT_PRIVATE || other->kind == GRANT_READER ||
         (other->kind == GRANT_PRIVATE && is_same_key) ||
         !prefixes_overlap(grant->terms.prefix, other->terms.prefix))
@@ -94,7 +99,9 @@ static bool check_grant(const struct check *check, struct file_grant *grant)
     const struct consortium_file *file = check->file;
     uint32_t n_of_key = 0;
 
-    /* A reader's key gets no member here. If it is a member's key, plan_keys.c refuses it. */
+    /* An approver that is listed without a member joins the member that has the same key elsewhere
+     * in the file. A reader does not: plan_keys.c refuses a reader's key that belongs to a
+     * member. */
     const char *owner = grant->member[0] != 0 ? grant->member : owner_of(file, &grant->key);
     if (grant->kind != GRANT_READER)
         grant->member = owner;

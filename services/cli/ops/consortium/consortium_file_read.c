@@ -1,5 +1,7 @@
-/* Parses a consortium's file, section by section, into a struct consortium_file. A function that
- * returns false has filled in the error. */
+/* Parses a consortium's file, section by section, into a struct consortium_file; read_document
+ * has the order. A struct file_value (file_value.h) is one JSON value with its place in the
+ * file, and also carries the result and the error. A function that returns false has filled in
+ * the error. */
 #include "common/platform/keys/card.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/text_file.h"
@@ -14,7 +16,7 @@
 
 /* ---- members ---- */
 
-static bool read_share_of_cluster(struct file_value value, struct file_member *member)
+static bool read_validators_and_t0_keys(struct file_value value, struct file_member *member)
 {
     const struct file_value validators = file_value_field(value, "validators"),
                             t0_keys = file_value_field(value, "t0_keys");
@@ -35,6 +37,8 @@ static bool read_share_of_cluster(struct file_value value, struct file_member *m
     return true;
 }
 
+/* Reads `NAME: KEY` or `NAME: {key, validators, t0_keys}`. The key `none` leaves member->key
+ * zero. */
 static bool read_member(struct file_value value)
 {
     const struct joint_name name = joint_name_of(log_text(value.name));
@@ -54,7 +58,7 @@ static bool read_member(struct file_value value)
         return false;
     return file_value_read_text(key, &text) &&
            (text_eq(text, "none") || file_value_parse_key(key, text, &member->key)) &&
-           read_share_of_cluster(value, member);
+           read_validators_and_t0_keys(value, member);
 }
 
 static bool find_member(struct file_value value, const char *name,
@@ -78,6 +82,7 @@ static bool add_grant(struct file_value value, struct file_grant grant)
     return true;
 }
 
+/* Adds a copy of `grant` for this member, with the member's name in place of {member}. */
 static bool grant_to(struct file_value value, const struct file_member *member,
                      struct file_grant grant)
 {
@@ -97,6 +102,9 @@ static bool grant_to(struct file_value value, const struct file_member *member,
            add_grant(value, grant);
 }
 
+/* Adds a copy of `grant` for each member in the list `names`. If the list is absent or is the word
+ * `all`, that is every member that has a key. A field without a value is refused, because it could
+ * mean all or nobody. */
 static bool grant_to_each(struct file_value value, struct file_value names, struct file_grant grant)
 {
     const struct file_member *member = value.file->members;
@@ -120,6 +128,7 @@ static bool grant_to_each(struct file_value value, struct file_value names, stru
 
 static_assert(DEFINITION_LAPSE_MAX_MS == EVENT_TTL_MAX_MS, "all durations have one limit");
 
+/* If the value is absent, it succeeds and leaves *ret_ms unchanged. */
 static bool read_duration(struct file_value value, uint64_t *ret_ms)
 {
     const char *text = value_json_word(value.json);
@@ -130,49 +139,54 @@ static bool read_duration(struct file_value value, uint64_t *ret_ms)
     return REFUSE(value, "must be a duration of at most 365d, such as " QUANTITY_DURATION_FORMS);
 }
 
-static bool read_quotas(struct file_value row, struct terms *terms)
+static bool read_quotas(struct file_value entry, struct terms *terms)
 {
-    return file_value_read_number(file_value_field(row, "leases_max"), EVENT_ROOM_MAX,
+    return file_value_read_number(file_value_field(entry, "leases_max"), EVENT_ROOM_MAX,
                                   &terms->leases_max) &&
-           file_value_read_number(file_value_field(row, "actors_max"), EVENT_ROOM_MAX,
+           file_value_read_number(file_value_field(entry, "actors_max"), EVENT_ROOM_MAX,
                                   &terms->actors_max);
 }
 
-/* An empty prefix may come from an unset variable, so a grant of all names has to say `all: true`.
- * Readers are exempt, because an empty prefix is the usual way to list an auditor. */
-static bool read_prefix(struct file_value row, enum grant_kind kind, const char **ret_prefix)
+/* Reads an entry's `prefix`, or `all: true`, which gives "". An empty prefix is refused, because it
+ * may come from an unset variable in a script and would cover all names. Readers are exempt,
+ * because an empty prefix is the usual way to list an auditor. */
+static bool read_prefix(struct file_value entry, enum grant_kind kind, const char **ret_prefix)
 {
-    const struct file_value prefix = file_value_field(row, "prefix");
+    const struct file_value prefix = file_value_field(entry, "prefix");
     bool is_all = false;
 
-    if (!file_value_read_flag(file_value_field(row, "all"), &is_all))
+    if (!file_value_read_flag(file_value_field(entry, "all"), &is_all))
         return false;
     *ret_prefix = "";
     if (is_all)
-        return prefix.json == nullptr || REFUSE(row, "has both `prefix` and `all`; remove one");
+        return prefix.json == nullptr || REFUSE(entry, "has both `prefix` and `all`; remove one");
     return file_value_read_text(prefix, ret_prefix) &&
            ((*ret_prefix)[0] != 0 || kind == GRANT_READER ||
             REFUSE(prefix, "is empty; for all names, write `all: true` in its place"));
 }
 
+/* Reads the entries of `private` or `shared`. */
 static bool read_grants(struct file_value list, enum grant_kind kind)
 {
     for (size_t i = 0; i < file_value_n_items(list); i++) {
-        const struct file_value row = file_value_item(list, i);
+        const struct file_value entry = file_value_item(list, i);
         struct file_grant grant = {.kind = kind};
-        if (!file_value_has_only(row, NAMES("prefix", "all", "rights", "members", "leases_max",
-                                            "actors_max", "lease_ttl_max")) ||
-            !read_prefix(row, grant.kind, &grant.terms.prefix) ||
-            !file_value_read_rights(file_value_field(row, "rights"), &grant.terms.rights) ||
-            !read_quotas(row, &grant.terms) ||
-            !read_duration(file_value_field(row, "lease_ttl_max"), &grant.terms.lease_ttl_max_ms) ||
-            !grant_to_each(row, file_value_field(row, "members"), grant))
+        if (!file_value_has_only(entry, NAMES("prefix", "all", "rights", "members", "leases_max",
+                                              "actors_max", "lease_ttl_max")) ||
+            !read_prefix(entry, grant.kind, &grant.terms.prefix) ||
+            !file_value_read_rights(file_value_field(entry, "rights"), &grant.terms.rights) ||
+            !read_quotas(entry, &grant.terms) ||
+            !read_duration(file_value_field(entry, "lease_ttl_max"),
+                           &grant.terms.lease_ttl_max_ms) ||
+            !grant_to_each(entry, file_value_field(entry, "members"), grant))
             return false;
     }
     return true;
 }
 
-/* Reads KEY or NAME=KEY. Without a name, the key is named after its file. */
+/* Reads KEY or NAME=KEY into the grant's `key`, `key_name` and `renames`. Without NAME, the name
+ * comes from the key's file ("ann" for keys/ann.pub). If that is no valid name, or the key is
+ * written inline, `key_name` stays as it is. */
 static bool read_named_key(struct file_value value, struct file_grant *grant)
 {
     struct command_error flaw = {0};
@@ -193,15 +207,17 @@ static bool read_named_key(struct file_value value, struct file_grant *grant)
     return file_value_parse_key(value, key, &grant->key);
 }
 
-static bool read_reader_keys(struct file_value row, struct file_value keys, struct file_grant grant)
+/* Adds a copy of `grant`, without a member, for each of a reader entry's `keys`. */
+static bool read_reader_keys(struct file_value entry, struct file_value keys,
+                             struct file_grant grant)
 {
     if (file_value_n_items(keys) == 0)
         return true;
-    if (!file_value_check_prefix(file_value_field(row, "prefix"), grant.terms.prefix))
+    if (!file_value_check_prefix(file_value_field(entry, "prefix"), grant.terms.prefix))
         return false;
     for (size_t i = 0; i < file_value_n_items(keys); i++) {
         grant.member = grant.key_name = "";
-        if (!read_named_key(file_value_item(keys, i), &grant) || !add_grant(row, grant))
+        if (!read_named_key(file_value_item(keys, i), &grant) || !add_grant(entry, grant))
             return false;
     }
     return true;
@@ -210,23 +226,24 @@ static bool read_reader_keys(struct file_value row, struct file_value keys, stru
 static bool read_readers(struct file_value list)
 {
     for (size_t i = 0; i < file_value_n_items(list); i++) {
-        const struct file_value row = file_value_item(list, i),
-                                keys = file_value_field(row, "keys"),
-                                members = file_value_field(row, "members");
+        const struct file_value entry = file_value_item(list, i),
+                                keys = file_value_field(entry, "keys"),
+                                members = file_value_field(entry, "members");
         struct file_grant grant = {.kind = GRANT_READER, .terms = {.rights = RIGHT_TO_READ}};
-        if (!file_value_has_only(row, NAMES("prefix", "all", "keys", "members")) ||
-            !read_prefix(row, grant.kind, &grant.terms.prefix))
+        if (!file_value_has_only(entry, NAMES("prefix", "all", "keys", "members")) ||
+            !read_prefix(entry, grant.kind, &grant.terms.prefix))
             return false;
         if (file_value_is_empty(keys) && members.json == nullptr)
-            return REFUSE(row, "needs `keys: [audit.pub, ...]` or `members: [acme, ...]`");
-        if ((members.json != nullptr && !grant_to_each(row, members, grant)) ||
-            !read_reader_keys(row, keys, grant))
+            return REFUSE(entry, "needs `keys: [audit.pub, ...]` or `members: [acme, ...]`");
+        if ((members.json != nullptr && !grant_to_each(entry, members, grant)) ||
+            !read_reader_keys(entry, keys, grant))
             return false;
     }
     return true;
 }
 
-static bool read_reads(struct file_value value)
+/* The field `reads` may only spell out the default, `prefix`, so nothing is stored. */
+static bool check_reads_field(struct file_value value)
 {
     const char *word = value_json_word(value.json);
 
@@ -248,6 +265,7 @@ static bool add_type(struct file_value value, const char *prefix, struct file_ty
     return file_value_check_prefix(value, prefix);
 }
 
+/* Adds one approver to the policy, and a grant for its seat. `member` may be "". */
 static bool read_approver(struct file_value value, const char *member, struct file_type *type)
 {
     struct file_grant grant = {.kind = GRANT_SEAT,
@@ -284,7 +302,9 @@ static bool read_approvers_by_member(struct file_value mapping, struct file_type
     return true;
 }
 
-static bool read_voters(struct file_value policy, struct file_type *type)
+/* Reads a policy's `groups` or `approvers`. With `groups`, each member's yes counts once. With
+ * `approvers`, each key counts, and an item is a key or a mapping from members to keys. */
+static bool read_approvers(struct file_value policy, struct file_type *type)
 {
     const struct file_value groups = file_value_field(policy, "groups"),
                             approvers = file_value_field(policy, "approvers");
@@ -302,10 +322,13 @@ static bool read_voters(struct file_value policy, struct file_type *type)
                                          : read_approver(value, "", type)))
             return false;
     }
+    /* read_approver has stored each key's member as its group, but this policy has no groups. */
     memset(type->policy.groups, 0, sizeof(type->policy.groups));
     return true;
 }
 
+/* Reads one policy. The policy `deploy` is a type at the prefix "deploy/", with a grant for each
+ * approver and each requester. `need` is at most the number of groups, or else of approvers. */
 static bool read_policy(struct file_value value)
 {
     const size_t size = strlen(value.name),
@@ -321,7 +344,7 @@ static bool read_policy(struct file_value value)
 
     if (!file_value_has_only(value, NAMES("need", "approvers", "groups", "veto", "own_member",
                                           "requesters", "leases_max", "actors_max", "expires")) ||
-        !add_type(value, prefix, &type) || !read_voters(value, type) ||
+        !add_type(value, prefix, &type) || !read_approvers(value, type) ||
         !file_value_read_number(file_value_field(value, "need"),
                                 n_groups > 0 ? n_groups : type->policy.n, &need) ||
         !file_value_read_flag(file_value_field(value, "veto"), &veto) ||
@@ -339,6 +362,8 @@ static bool read_policy(struct file_value value)
     return grant_to_each(value, file_value_field(value, "requesters"), requester);
 }
 
+/* Reads one type. Its value is the definition itself, a file's path (a text with '/' or '.'), or
+ * the name of a definition that ships with APM2. */
 static bool read_type(struct file_value value)
 {
     const char *source = value_json_word(value.json);
@@ -373,10 +398,11 @@ static bool read_document(struct file_value root)
         return REFUSE(space, "must be a namespace's name, such as kernel");
     if (file_value_is_empty(members))
         return REFUSE(members, "is missing; write a line such as \"acme: acme.pub\" for each");
+    /* The members come first, because the other sections refer to them. */
     return file_value_read_mapping(members, read_member) &&
            read_grants(file_value_field(root, "private"), GRANT_PRIVATE) &&
            read_grants(file_value_field(root, "shared"), GRANT_SHARED) &&
-           read_reads(file_value_field(root, "reads")) &&
+           check_reads_field(file_value_field(root, "reads")) &&
            read_readers(file_value_field(root, "readers")) &&
            file_value_read_mapping(file_value_field(root, "policies"), read_policy) &&
            file_value_read_mapping(file_value_field(root, "types"), read_type) &&
@@ -391,6 +417,8 @@ enum apm_err consortium_file_parse(const char *path, struct span text,
     json_t *json = nullptr;
     enum apm_err err = schema_text_parse(path, text, &json, &detail);
 
+    /* The parser has a warning about a value that was hardly meant as text. This file decides on
+     * rights, so the warning counts as an error. */
     if (err == APM_OK && detail.text[0] != 0) {
         json_decref(json);
         err = APM_ERR_BAD_INPUT;

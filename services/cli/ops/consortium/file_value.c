@@ -49,6 +49,7 @@ struct file_value file_value_item(struct file_value list, size_t i)
 {
     if (json_is_array(list.json)) {
         list.json = json_array_get(list.json, i);
+        /* Places count items from 1. */
         list.place = file_value_keep(list, mem_printf("%s[%zu]", list.place, i + 1));
     }
     return list;
@@ -108,6 +109,8 @@ bool file_value_read_text(struct file_value value, const char **ret_text)
 bool file_value_read_number(struct file_value value, uint64_t max, uint64_t *ret_number)
 {
     const double real = json_number_value(value.json);
+    /* The value is a JSON number or a text of digits. `number` is 0 if it is invalid, and less than
+     * `real` if it has a fraction. */
     uint64_t number = real >= 1 && real <= (double)max ? (uint64_t)real : 0;
 
     if (value.json == nullptr)
@@ -150,6 +153,8 @@ bool file_value_is_inline_key(const char *text)
 {
     char digits[4 * sizeof(struct key)];
 
+    /* A key has 64 hex digits. More than 32 suffice here, so that a truncated key is reported as a
+     * bad key and not as a missing file. */
     return strstr(text, "-----") != nullptr || ssh_key_is_in(log_text(text)) ||
            text_hex_digits(text, digits, sizeof(digits)) > sizeof(struct key);
 }
@@ -170,10 +175,12 @@ bool file_value_parse_key(struct file_value value, const char *text, struct key 
                               &pair, &detail) != APM_OK)
             return REFUSE(value, "%s", detail.text);
         *ret_key = pair.public_key;
+        /* A private key's file is accepted, and plan_warnings.c warns about it. */
         if (sign_pair_has_secret(&pair))
             value.file->private_key_place = value.place;
         sign_pair_wipe(&pair);
     }
+    /* The zero key stands for "no key", and joint_root_key for T0. */
     return (!key_is_zero(ret_key) && !key_eq(ret_key, &joint_root_key)) ||
            REFUSE(value, "nobody can sign with this key");
 }

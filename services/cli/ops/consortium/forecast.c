@@ -1,5 +1,8 @@
 /* Applies amendments to a copy of the snapshot's terms, narrows the descendants, and finds the
- * leases that could no longer be renewed. */
+ * leases that could no longer be renewed.
+ *
+ * A session is a lease to which other leases are attached. Renewing it keeps them all, and they
+ * end when it does. */
 #include "services/cli/ops/consortium/forecast.h"
 
 #include <stdlib.h>
@@ -9,22 +12,23 @@
 #include "common/pure/event/cost.h"
 #include "common/pure/event/lease_id.h"
 
-/* The highest cost of an amendment and its bundle, apart from the descendants. */
-constexpr unsigned OTHER_COST = 600;
+/* An upper bound for the cost (cost.h) of an amendment and its bundle without any descendants. */
+constexpr unsigned AMENDMENT_BASE_COST = 600;
 
 struct capability_terms forecast_terms(const struct terms *terms, uint64_t expires_ms)
 {
-    struct capability_terms whole = {.prefix = log_text(terms->prefix),
-                                     .expires_at_ms = expires_ms,
-                                     .leases_max = (uint32_t)terms->leases_max,
-                                     .actors_max = (uint32_t)terms->actors_max,
-                                     .lease_ttl_max_ms = terms->lease_ttl_max_ms};
+    struct capability_terms converted = {.prefix = log_text(terms->prefix),
+                                         .expires_at_ms = expires_ms,
+                                         .leases_max = (uint32_t)terms->leases_max,
+                                         .actors_max = (uint32_t)terms->actors_max,
+                                         .lease_ttl_max_ms = terms->lease_ttl_max_ms};
 
-    (void)rights_from_text(log_text(terms->rights), &whole.rights);
-    return whole;
+    (void)rights_from_text(log_text(terms->rights), &converted.rights);
+    return converted;
 }
 
-/* The number grows by doubling, so that a repeated request usually has the same content. */
+/* The result grows in doublings, so that a retried request usually has the same content even if
+ * `n_below` has changed a little. */
 uint64_t forecast_descendants_max(uint64_t n_below, uint64_t wanted, uint64_t block_cost_max)
 {
     uint64_t n = max_u64(wanted, 1);
@@ -32,7 +36,7 @@ uint64_t forecast_descendants_max(uint64_t n_below, uint64_t wanted, uint64_t bl
     while (n < 2 * n_below)
         n *= 2;
     return min_u64(min_u64(n, EVENT_DESCENDANTS_MAX),
-                   minus_u64(block_cost_max, OTHER_COST) / COST_OF_DESCENDANT);
+                   minus_u64(block_cost_max, AMENDMENT_BASE_COST) / COST_OF_DESCENDANT);
 }
 
 struct forecast forecast_begin(const struct snapshot *snapshot)
@@ -65,7 +69,8 @@ void forecast_grant(struct forecast *forecast, const struct key *holder, const s
     forecast->grants[forecast->n_grants++] = (struct new_grant){*holder, terms};
 }
 
-/* One pass is enough, because parents precede their children in the snapshot. */
+/* Passes each narrowing or end on to the capabilities below. One pass is enough, because parents
+ * precede their children in the snapshot. */
 static void narrow_descendants(const struct forecast *forecast)
 {
     const struct snapshot *snapshot = forecast->snapshot;
@@ -91,17 +96,19 @@ static bool allows_ttl(uint64_t lease_ttl_max_ms, const struct snapshot_lease *l
     return lease->ttl_ms <= capability_terms_longest_ms(lease_ttl_max_ms);
 }
 
-/* The forecast assumes that a holder renews with the ttl that it has used so far. */
+/* True if the capability can renew the lease after the changes, with the ttl that the lease has
+ * now. Without `checks_prefix`, the lease's name may lie outside the capability's prefix. */
 static bool allows_renewal(const struct forecast *forecast,
                            const struct snapshot_capability *capability,
-                           const struct snapshot_lease *lease, bool needs_name)
+                           const struct snapshot_lease *lease, bool checks_prefix)
 {
     const struct prediction *prediction = forecast_of(forecast, capability);
 
     return capability->is_live && prediction->fit != TERMS_EMPTY && !prediction->is_revoked &&
            rights_allow(&prediction->terms.rights, EVENT_LeaseRenewed) &&
            allows_ttl(prediction->terms.lease_ttl_max_ms, lease) &&
-           (!needs_name || span_begins_with(log_text(lease->resource), prediction->terms.prefix));
+           (!checks_prefix ||
+            span_begins_with(log_text(lease->resource), prediction->terms.prefix));
 }
 
 static bool terms_allow_renewal(const struct terms *terms, const struct snapshot_lease *lease)
@@ -110,8 +117,8 @@ static bool terms_allow_renewal(const struct terms *terms, const struct snapshot
            allows_ttl(terms->lease_ttl_max_ms, lease);
 }
 
-/* True if the lease could be renewed before the change, and cannot afterwards. Any capability of
- * the holder's key can renew it, not only the one that it is charged to. */
+/* True if the lease could be renewed before the changes, and cannot afterwards. The key that holds
+ * the lease's payer can renew it with any of its capabilities, including new grants. */
 static bool loses_right(const struct forecast *forecast, const struct snapshot_lease *lease)
 {
     const struct snapshot *snapshot = forecast->snapshot;
@@ -129,7 +136,9 @@ static bool loses_right(const struct forecast *forecast, const struct snapshot_l
             continue;
         if (allows_renewal(forecast, capability, lease, true))
             return false;
-        /* A session may have survived an earlier narrowing without the right to its name. */
+        /* A session may be renewable although its name has been outside its payer's prefix since an
+         * earlier amendment (see keeps_session). So we assume that the payer could renew a session
+         * whenever these changes narrow, end or revoke the payer. */
         had_right |=
             capability == lease->payer && lease_name_is_of_session(log_text(lease->resource))
                 ? forecast_of(forecast, capability)->fit != TERMS_FIT ||
@@ -139,23 +148,25 @@ static bool loses_right(const struct forecast *forecast, const struct snapshot_l
     return had_right;
 }
 
-/* A session that has lost the right to its own name survives if all its leases can still be
- * renewed. `members` lists their indexes in the snapshot, and may be nullptr. */
+/* The validators let a session be renewed although its own name lies outside its payer's prefix, as
+ * long as the payer could renew all attached leases and they are not too many. True if that
+ * exception applies. `attached` lists their indexes in the snapshot, and is nullptr if there are
+ * none. */
 static bool keeps_session(const struct forecast *forecast, const struct snapshot_lease *session,
-                          const json_t *members)
+                          const json_t *attached)
 {
     bool is_kept = lease_name_is_of_session(log_text(session->resource)) &&
-                   json_array_size(members) <= NARROWED_SESSION_LEASES_MAX &&
+                   json_array_size(attached) <= NARROWED_SESSION_LEASES_MAX &&
                    allows_renewal(forecast, session->payer, session, false);
 
-    for (size_t i = 0; is_kept && i < json_array_size(members); i++)
+    for (size_t i = 0; is_kept && i < json_array_size(attached); i++)
         is_kept = allows_renewal(
             forecast, session->payer,
-            &forecast->snapshot->leases[json_integer_value(json_array_get(members, i))], true);
+            &forecast->snapshot->leases[json_integer_value(json_array_get(attached, i))], true);
     return is_kept;
 }
 
-/* Returns a new object that maps each session's id to the indexes of its leases. */
+/* Returns a new JSON object that maps each session's id to the indexes of its attached leases. */
 static json_t *group_by_session(const struct snapshot *snapshot)
 {
     json_t *sessions = json_object();
@@ -182,12 +193,13 @@ void forecast_finish(struct forecast *forecast)
         const struct snapshot_lease *lease = &snapshot->leases[i];
         if (!loses_right(forecast, lease))
             continue;
-        const json_t *members = json_object_get(sessions, hash_to_text(&lease->id).text);
-        if (hash_is_zero(&lease->session) && keeps_session(forecast, lease, members))
+        const json_t *attached = json_object_get(sessions, hash_to_text(&lease->id).text);
+        /* Only a lease that is attached to no session can be a session itself. */
+        if (hash_is_zero(&lease->session) && keeps_session(forecast, lease, attached))
             continue;
         forecast->lease_runs_out[i] = true;
-        for (size_t k = 0; k < json_array_size(members); k++)
-            forecast->lease_runs_out[json_integer_value(json_array_get(members, k))] = true;
+        for (size_t k = 0; k < json_array_size(attached); k++)
+            forecast->lease_runs_out[json_integer_value(json_array_get(attached, k))] = true;
     }
     json_decref(sessions);
 }

@@ -1,5 +1,6 @@
-/* Runs the steps of a plan in their order, and has the functions that they share. It also decides
- * which leases end, and refuses to give rights back to a revoked key. */
+/* Runs the steps of a plan in their order, and has the functions that they share. Two small
+ * steps are here too: plan_leases decides which leases end, and check_reinstatements refuses to
+ * give rights back to a revoked key. */
 #include "services/cli/ops/consortium/plan.h"
 
 #include <stdlib.h>
@@ -7,7 +8,8 @@
 #include "common/platform/os/mem.h"
 #include "services/cli/ops/consortium/plan_steps.h"
 
-/* Ending a lease of a former root or of an amended grant takes one act, so a plan limits them. */
+/* A revocation can end all leases of a capability at once. Every other lease needs an act of its
+ * own, and one plan has at most this many of those, apart from --end-lease. */
 constexpr unsigned SINGLE_LEASES_ENDED_MAX = 500;
 
 void plan_add_text(json_t *set, const char *format, ...)
@@ -73,8 +75,9 @@ bool plan_keeps_revoked(const struct plan *plan, const struct file_grant *grant,
     return seat != nullptr && !seat->is_live;
 }
 
-/* If this grant would give rights back to a revoked key, returns that key's ended grant, and
- * otherwise nullptr. */
+/* Returns an ended branch of `holder` if the key has no live one, which means that `grant` would
+ * give rights back to a revoked key. For a seat, only the seats in the same policy count.
+ * Otherwise, or if the plan skips the grant anyway, it returns nullptr. */
 static const struct snapshot_capability *find_revoked_grant(const struct plan *plan,
                                                             const struct file_grant *grant,
                                                             const struct key *holder)
@@ -93,8 +96,8 @@ static const struct snapshot_capability *find_revoked_grant(const struct plan *p
     return plan_keeps_revoked(plan, grant, holder) ? nullptr : ended;
 }
 
-/* Without this check, an outdated file would undo an expulsion or the replacement of an
- * approver. */
+/* Refuses a grant to a revoked key unless --reinstate names the key. Otherwise an outdated file
+ * would undo an expulsion or the replacement of an approver. */
 static bool check_reinstatements(struct plan *plan)
 {
     for (uint32_t i = 0; i < plan->file->n_grants; i++) {
@@ -118,6 +121,7 @@ static bool check_reinstatements(struct plan *plan)
 
 /* ---- leases that end one by one ---- */
 
+/* Adds an act that releases the snapshot's lease `i`, unless the plan ends that lease already. */
 static void end_lease(struct plan *plan, size_t i)
 {
     const struct snapshot_lease *lease = &plan->snapshot->leases[i];
@@ -128,8 +132,7 @@ static void end_lease(struct plan *plan, size_t i)
     plan->lease_ends[i] = true;
 }
 
-/* True if a member that is expelled, or whose key is stolen, has or had this key. A former root key
- * may have become a member's key. */
+/* True if `issuer` is or was the key of a branch whose member is expelled or named by --stolen. */
 static bool is_of_distrusted(const struct plan *plan, const struct key *issuer)
 {
     for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
@@ -141,11 +144,15 @@ static bool is_of_distrusted(const struct plan *plan, const struct key *issuer)
     return false;
 }
 
+/* Notes which leases end with a revocation, and adds acts for the others that have to end. A lease
+ * that is charged to the root was taken by the operator before the hand-over, whose key may since
+ * have become a member's. It ends if the plan distrusts that member. --release-leases ends all of
+ * the root's leases, and those that can no longer be renewed. */
 static bool plan_leases(struct plan *plan)
 {
     const struct snapshot *snapshot = plan->snapshot;
-    const struct plan_list *named = &plan->options->leases;
-    uint32_t n_single = 0;
+    const struct plan_list *named_leases = &plan->options->leases;
+    uint32_t n_released = 0;
 
     for (size_t i = 0; i < snapshot->n_leases; i++) {
         const struct snapshot_lease *lease = &snapshot->leases[i];
@@ -156,19 +163,20 @@ static bool plan_leases(struct plan *plan)
         if ((plan->options->releases_leases
                  ? is_of_root || plan->forecast.lease_runs_out[i]
                  : is_of_root && is_of_distrusted(plan, &lease->issuer)) &&
-            n_single++ < SINGLE_LEASES_ENDED_MAX)
+            n_released++ < SINGLE_LEASES_ENDED_MAX)
             end_lease(plan, i);
     }
-    if (n_single > SINGLE_LEASES_ENDED_MAX)
+    if (n_released > SINGLE_LEASES_ENDED_MAX)
         plan_add_text(plan->next_steps,
                       "plan again, because one plan ends only %u leases one by one",
                       SINGLE_LEASES_ENDED_MAX);
-    for (uint32_t k = 0; k < named->n; k++) {
+    for (uint32_t k = 0; k < named_leases->n; k++) {
         size_t i = 0;
-        while (i < snapshot->n_leases && !text_eq(snapshot->leases[i].resource, named->items[k]))
+        while (i < snapshot->n_leases &&
+               !text_eq(snapshot->leases[i].resource, named_leases->items[k]))
             i++;
         if (i == snapshot->n_leases)
-            return plan_refuse_option(plan, "--end-lease", named->items[k],
+            return plan_refuse_option(plan, "--end-lease", named_leases->items[k],
                                       "this resource is not leased");
         end_lease(plan, i);
     }
@@ -186,7 +194,9 @@ bool plan_make(struct plan *plan)
     plan->expelled = json_object();
     plan->warnings = json_object();
     plan->next_steps = json_object();
-    /* Grants come before types, so that the approvers of a new policy already have capabilities. */
+    /* plan_keys fills `holders` and plan_grants fills `fates` and `forecast`, which later steps
+     * read. Acts are executed in the order in which they are added, so grants come before types:
+     * the approvers of a new policy then already have their capabilities. */
     if (!plan_keys(plan) || !plan_grants(plan) || !plan_objects(plan) || !plan_types(plan) ||
         !plan_type_room(plan) || !plan_leases(plan) || !check_reinstatements(plan))
         return false;

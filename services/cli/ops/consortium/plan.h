@@ -3,11 +3,11 @@
  *
  * An *act* is one event in the proposal that T0 then signs. plan_make compares the file
  * (consortium_file.h) with the namespace (snapshot.h), in the steps that plan_steps.h lists. For
- * example, if the file has gained the member acme with one private prefix, the plan has two acts:
- * it grants that prefix to acme's key, and names the key.
+ * example, if the file has gained the member acme with one private prefix, the plan has two
+ * acts: it grants that prefix to acme's key, and names the key.
  *
- * plan_make does no I/O and reads no clock. Once its acts are applied, the same file gives no
- * more.
+ * plan_make does no I/O and reads no clock. After the acts have been applied, a new plan from
+ * the same file has no acts.
  */
 #ifndef APM2_CLI_PLAN_H
 #define APM2_CLI_PLAN_H
@@ -22,39 +22,43 @@ struct plan_list {
     const char *items[PLAN_LIST_MAX];
 };
 
-/* One-time requests, which are options of the command and not part of the file. */
+/* The options of `apm2 namespace plan`. They ask for one-time actions, which the file cannot
+ * express. */
 struct plan_options {
     struct plan_list lost, stolen;                /* the members whose keys are replaced */
-    struct plan_list leases, capabilities, types; /* the things to end or retire */
-    struct plan_list objects;                     /* the objects to delete */
+    struct plan_list leases, capabilities, types; /* --end-lease, --end-capability, --retire */
+    struct plan_list objects;                     /* --end-object */
     uint32_t n_reinstated;
     struct key reinstated[PLAN_LIST_MAX]; /* revoked keys that may get rights again */
+    /* --release-leases, --release-objects and --breaking */
     bool releases_leases, releases_objects, allows_breaking;
 };
 
 /* What the plan does with one capability. */
 struct fate {
-    const char *member;            /* the one that it belongs or is assigned to; "": none */
-    bool is_wanted;                /* it is, or lies below, a branch that the file keeps */
-    bool is_revoked, loses_leases; /* directly, or through a capability above it */
+    const char *member;            /* the member that it belongs to after the plan; "": none */
+    bool is_wanted;                /* it is a branch that the plan keeps, or lies below one */
+    bool is_revoked, loses_leases; /* by its own revocation, or by that of an ancestor */
 };
 
-/* An object is *stranded* if it waits for a step of its creator that no key can take. */
+/* An object is *stranded* if it waits for a step that only its creator may take, and no key can act
+ * as that creator any more. OBJECT_ENDS: the plan deletes it. */
 enum object_fate { OBJECT_STAYS, OBJECT_IS_STRANDED, OBJECT_ENDS };
 
 struct plan {
-    /* The caller lends these three, and zeroes the rest. */
+    /* The caller sets these three pointers, which the plan borrows, and zeroes all other fields. */
     const struct consortium_file *file;
     const struct snapshot *snapshot;
     const struct plan_options *options;
 
     struct acts acts;
-    struct key *holders;            /* for each grant of the file, the key that gets it */
+    struct key *holders;            /* for each grant of the file, its key after all rotations */
     struct fate *fates;             /* one for each capability of the snapshot */
     bool *lease_ends;               /* one for each lease of the snapshot */
     struct forecast forecast;       /* the effects of its amendments */
     enum object_fate *object_fates; /* one for each object of the snapshot */
-    /* These are sets of texts, stored as the keys of JSON objects, which keep their order. */
+    /* The names of new and of expelled members, and messages for the user. Each is a set of
+     * strings, stored as the keys of a JSON object, which keeps their order. */
     json_t *admitted, *expelled, *warnings, *next_steps;
     struct command_error error;
 };

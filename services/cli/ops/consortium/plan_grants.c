@@ -1,9 +1,11 @@
-/* The step of a plan that compares the root's existing grants (*branches*) with those in the file.
- * A branch that equals a grant of the file is kept, and one that resembles a grant is amended. All
- * other branches are revoked, and the file's remaining grants are made anew.
+/* The step of a plan that compares the namespace's branches with the file's grants. A branch
+ * that equals a grant is kept, and one that resembles a grant is kept and amended; the branch
+ * then *serves* that grant. The other branches are revoked, and each grant that no branch serves
+ * gets a new one.
  *
- * Revocations come first, because they free keys and room for the rest. Like amendments, they name
- * capabilities by id, which no member can change while the plan is being signed. */
+ * The revocations are the first acts, because they free keys and room for the rest. Revocations
+ * and amendments name capabilities by id and not by key, because a member can rotate its key
+ * while the plan is being signed. */
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
@@ -15,15 +17,18 @@ constexpr int ID_LABEL_MAX = 18;
 
 struct matching {
     struct plan *plan;
-    const struct snapshot_capability *
-        *served_by;          /* for each grant of the file, the branch to keep, or nullptr */
-    json_t *listed;          /* maps a key in hex to its member in the file */
-    json_t *workers;         /* maps a key in hex to a delegated capability that stays */
-    json_t *new_ids, *named; /* the ids of the new grants; the keys that were named */
+    /* For each grant of the file, the branch that serves it, or nullptr. */
+    const struct snapshot_capability **served_by;
+    json_t *listed;      /* maps a key in hex to the member under which the file lists it */
+    json_t *delegations; /* maps a key in hex to the id of its first remaining delegation */
+    /* Two sets: the ids of the new branches, and the keys in hex whose names the plan has
+     * settled. */
+    json_t *new_ids, *named;
 };
 
-/* How well a branch's terms match a grant of the file, from worst to best. */
-enum likeness { UNLIKE, SHARES_NAMES, SAME_NAMES, SAME_BUT_QUOTAS, SAME };
+/* How well a branch's terms match a grant of the file, from worst to best. Every level above UNLIKE
+ * needs a right in common. A seat is either SAME or UNLIKE. */
+enum likeness { UNLIKE, OVERLAPPING_PREFIX, SAME_PREFIX, SAME_PREFIX_AND_RIGHTS, SAME };
 
 static enum likeness compare_terms(const struct snapshot_capability *branch,
                                    const struct terms *wanted)
@@ -38,10 +43,14 @@ static enum likeness compare_terms(const struct snapshot_capability *branch,
     if (capability_terms_narrow(&common, &limit) == TERMS_EMPTY)
         return UNLIKE;
     if (!text_eq(branch->terms.prefix, wanted->prefix))
-        return SHARES_NAMES;
-    return text_eq(branch->terms.rights, wanted->rights) ? SAME_BUT_QUOTAS : SAME_NAMES;
+        return OVERLAPPING_PREFIX;
+    return text_eq(branch->terms.rights, wanted->rights) ? SAME_PREFIX_AND_RIGHTS : SAME_PREFIX;
 }
 
+/* True if the branch is live, is not yet kept, and has the right owner for the file's grant `i`.
+ * That means the grant's key and no other member. With --lost, the member's branches qualify
+ * although they have the old key, and grant_or_assign moves them to the new one. With --stolen they
+ * do not, so they are revoked. */
 static bool may_serve(const struct plan *plan, const struct snapshot_capability *branch, uint32_t i)
 {
     const struct file_grant *grant = &plan->file->grants[i];
@@ -54,9 +63,9 @@ static bool may_serve(const struct plan *plan, const struct snapshot_capability 
            plan_list_has(&plan->options->lost, grant->member);
 }
 
-/* Finds a branch of this likeness for the file's grant `i`, and prefers the one with the most
- * descendants. A branch from before the hand-over to T0 is kept only if its terms are exactly the
- * same. */
+/* Keeps a branch of exactly this likeness for the file's grant `i`, if there is one, and prefers
+ * the one with the most descendants. A branch without a member, such as one from before the
+ * hand-over, is kept only if it is SAME. */
 static void match(const struct matching *matching, uint32_t i, enum likeness likeness)
 {
     const struct plan *plan = matching->plan;
@@ -75,9 +84,10 @@ static void match(const struct matching *matching, uint32_t i, enum likeness lik
         *plan_fate(plan, best) = (struct fate){.member = grant->member, .is_wanted = true};
 }
 
-/* When two entries of the file are merged, a member is left with a spare branch. It is kept while
- * it has descendants and allows no more than an entry does, because revoking it would only stop
- * workers. If the entry has a quota, the branch has to go, because it would add to that quota. */
+/* Keeps a branch that serves no grant, if it has descendants and one of its member's grants allows
+ * all that it does. Such a branch is left over when two entries of the file are merged, and
+ * revoking it would only stop workers. A grant with a quota does not count, because the extra
+ * branch would let the member exceed that quota. */
 static void keep_if_covered(const struct matching *matching,
                             const struct snapshot_capability *branch)
 {
@@ -103,6 +113,8 @@ static void keep_if_covered(const struct matching *matching,
     }
 }
 
+/* Decides which branches are kept. All grants get their chance at one likeness before the next
+ * lower one is tried, so that a loose match cannot take a branch from an exact one. */
 static void match_all(const struct matching *matching)
 {
     const struct plan *plan = matching->plan;
@@ -111,7 +123,7 @@ static void match_all(const struct matching *matching)
         if (plan->file->grants[i].member[0] != 0)
             (void)json_object_set_new(matching->listed, key_hex(&plan->holders[i]).text,
                                       json_string(plan->file->grants[i].member));
-    for (enum likeness likeness = SAME; likeness >= SHARES_NAMES; likeness--)
+    for (enum likeness likeness = SAME; likeness >= OVERLAPPING_PREFIX; likeness--)
         for (uint32_t i = 0; i < plan->file->n_grants; i++)
             if (matching->served_by[i] == nullptr)
                 match(matching, i, likeness);
@@ -122,14 +134,17 @@ static void match_all(const struct matching *matching)
 /* ---- revoking ---- */
 
 static void add_revocation(struct plan *plan, const struct snapshot_capability *capability,
-                           bool releases)
+                           bool releases_leases)
 {
-    acts_add(&plan->acts, EVENT_CapabilityRevoked,
-             &(union event_payload){.CapabilityRevoked = {log_text(capability->id), releases}});
+    acts_add(
+        &plan->acts, EVENT_CapabilityRevoked,
+        &(union event_payload){.CapabilityRevoked = {log_text(capability->id), releases_leases}});
     plan_fate(plan, capability)->is_revoked = true;
-    plan_fate(plan, capability)->loses_leases = releases;
+    plan_fate(plan, capability)->loses_leases = releases_leases;
 }
 
+/* Adds an act that makes the branch belong to `member`, and moves it to `holder` if another key has
+ * it now. */
 static void assign(struct plan *plan, const struct snapshot_capability *branch, const char *member,
                    const struct key *holder)
 {
@@ -149,9 +164,10 @@ static void inherit_fate(const struct plan *plan, const struct snapshot_capabili
         *plan_fate(plan, capability) = *plan_fate(plan, parent);
 }
 
-/* Decides on a capability that a member has delegated. A key from before the hand-over to T0 may
- * hold capabilities of two members. If the file lists the key, the other member's capability is
- * revoked. Otherwise the plan can only warn. */
+/* Decides on a delegated capability below a kept branch. It is revoked if --end-capability names
+ * it. From before the hand-over, one key may hold capabilities of two members, which gives each
+ * member power over that key. If the file lists the key under one member, the other member's
+ * capability is revoked. Otherwise the plan can only warn. */
 static void check_delegation(const struct matching *matching,
                              const struct snapshot_capability *capability)
 {
@@ -160,7 +176,7 @@ static void check_delegation(const struct matching *matching,
     const struct hash_text key = key_hex(&capability->subject);
     const char *listed = json_text(matching->listed, key.text);
     const struct snapshot_capability *other =
-        snapshot_find(plan->snapshot, json_text(matching->workers, key.text));
+        snapshot_find(plan->snapshot, json_text(matching->delegations, key.text));
 
     inherit_fate(plan, capability);
     if (fate->is_revoked || !capability->is_live)
@@ -172,7 +188,7 @@ static void check_delegation(const struct matching *matching,
                       capability->id, fate->member, listed);
         add_revocation(plan, capability, plan->options->releases_leases);
     } else if (other == nullptr) {
-        (void)json_object_set_new(matching->workers, key.text, json_string(capability->id));
+        (void)json_object_set_new(matching->delegations, key.text, json_string(capability->id));
     } else if (!text_eq(plan_fate(plan, other)->member, fate->member)) {
         plan_add_text(
             plan->warnings,
@@ -182,30 +198,35 @@ static void check_delegation(const struct matching *matching,
     }
 }
 
+/* Returns the member that the key works for after the plan, by a delegation or else by the file, or
+ * "". */
 static const char *member_of_key(const struct matching *matching, const struct key *key)
 {
-    const struct snapshot_capability *work =
-        snapshot_find(matching->plan->snapshot, json_text(matching->workers, key_hex(key).text));
+    const struct snapshot_capability *delegation = snapshot_find(
+        matching->plan->snapshot, json_text(matching->delegations, key_hex(key).text));
 
-    return work != nullptr ? plan_fate(matching->plan, work)->member
-                           : json_text(matching->listed, key_hex(key).text);
+    return delegation != nullptr ? plan_fate(matching->plan, delegation)->member
+                                 : json_text(matching->listed, key_hex(key).text);
 }
 
+/* Revokes a branch that the plan does not keep. A branch that has already ended is revoked again
+ * only to release its leases. */
 static void end_branch(const struct matching *matching, const struct snapshot_capability *branch)
 {
     struct plan *plan = matching->plan;
-    const bool releases = plan->options->releases_leases || plan_distrusts(plan, branch->member);
+    const bool releases_leases =
+        plan->options->releases_leases || plan_distrusts(plan, branch->member);
     const char *member = member_of_key(matching, &branch->subject);
 
-    if (!branch->is_live && !(releases && branch->n_leases > 0))
+    if (!branch->is_live && !(releases_leases && branch->n_leases > 0))
         return;
     if (plan_expels(plan, branch->member))
         plan_add_text(plan->expelled, "%s", branch->member);
-    /* A branch from before the hand-over gets a member, so that its leases end if that is
-     * expelled. */
-    if (!releases && branch->member[0] == 0 && member[0] != 0)
+    /* The leases of this branch from before the hand-over go on. The branch is first assigned to
+     * its key's member, so that a later expulsion of that member ends them. */
+    if (!releases_leases && branch->member[0] == 0 && member[0] != 0)
         assign(plan, branch, member, &branch->subject);
-    add_revocation(plan, branch, releases);
+    add_revocation(plan, branch, releases_leases);
 }
 
 static bool is_below_wanted(const struct plan *plan, const struct snapshot_capability *capability)
@@ -213,7 +234,9 @@ static bool is_below_wanted(const struct plan *plan, const struct snapshot_capab
     return capability->branch != nullptr && plan_fate(plan, capability->branch)->is_wanted;
 }
 
-/* Parents precede their children in the snapshot, so a child can inherit its parent's fate. */
+/* The first loop decides on the delegations below kept branches, and fills `delegations`, which
+ * end_branch needs. The second revokes the other branches. Parents precede their children in the
+ * snapshot, so a child can inherit its parent's fate. */
 static void end_unwanted(const struct matching *matching)
 {
     const struct plan *plan = matching->plan;
@@ -234,8 +257,8 @@ static void end_unwanted(const struct matching *matching)
 
 /* ---- granting ---- */
 
-/* Chooses an id such as "@acme:locks", or "@acme:locks.2" if the namespace still knows the
- * first. */
+/* Chooses an id such as "@acme:locks", or "@acme:locks.2" if the snapshot or this plan already has
+ * that id. The validators take the new branch's member from its id. */
 static void choose_id(const struct matching *matching, const struct file_grant *grant,
                       char id[ID_BYTES_MAX + 1])
 {
@@ -261,9 +284,9 @@ static void make_grant(const struct matching *matching, const struct file_grant 
     const struct snapshot_type *policy =
         snapshot_find_type(matching->plan->snapshot, grant->terms.prefix);
     char id[ID_BYTES_MAX + 1];
-    /* A grant follows later rotations of the key that it names, as long as the cluster remembers
-     * that key. The cluster never forgets an actor's first key, so the grant names that one if the
-     * file does. */
+    /* The member may rotate its key before the act is executed. The validators then give the grant
+     * to the new key, provided that they still remember the key in the act. They never forget an
+     * actor's first key, so the act uses that one if the file has it. */
     const bool names_first = snapshot_is_first_key(matching->plan->snapshot, &grant->key);
 
     choose_id(matching, grant, id);
@@ -289,6 +312,8 @@ static void make_grant(const struct matching *matching, const struct file_grant 
             grant->place);
 }
 
+/* Adds an act that names the key, unless the key has this name already. Only the first call for
+ * each key counts. */
 static void name_key(const struct matching *matching, const struct key *key, const char *name)
 {
     struct plan *plan = matching->plan;
@@ -300,6 +325,8 @@ static void name_key(const struct matching *matching, const struct key *key, con
     plan_add_text(matching->named, "%s", key_hex(key).text);
 }
 
+/* Makes a new branch for the file's grant `i`, or gives the kept branch the grant's member and key
+ * if it has others. In both cases a key without a name gets the grant's `key_name`. */
 static void grant_or_assign(const struct matching *matching, uint32_t i)
 {
     struct plan *plan = matching->plan;
@@ -326,7 +353,8 @@ static void grant_or_assign(const struct matching *matching, uint32_t i)
         name_key(matching, holder, grant->key_name);
 }
 
-/* The revocations are executed first, so the slots that they free count as available. */
+/* Refuses the plan if the cluster has no room for the new branches. Revocations and amendments are
+ * executed first, so the room of the capabilities that they end counts as free. */
 static bool check_room(const struct matching *matching)
 {
     struct plan *plan = matching->plan;
@@ -345,6 +373,7 @@ static bool check_room(const struct matching *matching)
     return false;
 }
 
+/* Checks that each --end-capability names a live, delegated capability. */
 static bool check_named_capabilities(struct plan *plan)
 {
     const struct plan_list *ids = &plan->options->capabilities;
@@ -391,7 +420,7 @@ bool plan_grants(struct plan *plan)
     const bool has_room = check_room(&matching);
     free((void *)matching.served_by);
     json_decref(matching.listed);
-    json_decref(matching.workers);
+    json_decref(matching.delegations);
     json_decref(matching.new_ids);
     json_decref(matching.named);
     return has_room;

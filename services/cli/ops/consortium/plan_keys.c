@@ -1,10 +1,13 @@
-/* The first step of a plan. It finds the current key for each key in the file, and checks whose it
- * is. Members rotate their keys without editing the file, so an unknown key may be a former one
- * that the cluster has forgotten. A member's grants therefore move to it only with --lost or
- * --stolen. */
+/* The first step of a plan. It fills plan->holders with the current key for each grant of the
+ * file, and checks that no key changes its member.
+ *
+ * Members rotate their keys without editing the file. If the file gives a member a key that the
+ * cluster does not know, that may be a new key, or a former one that the cluster has forgotten.
+ * The member's grants therefore move to such a key only with --lost or --stolen. */
 #include "services/cli/ops/consortium/plan_steps.h"
 
-static bool is_main_grant_of(const struct snapshot_capability *branch, const char *member)
+/* True if the branch is one that goes to the member's own key, and not to one of its approvers. */
+static bool is_for_own_key_of(const struct snapshot_capability *branch, const char *member)
 {
     return text_eq(branch->member, member) && !terms_are_seat(&branch->terms);
 }
@@ -15,7 +18,10 @@ static bool is_replaced(const struct plan *plan, const char *member)
            plan_list_has(&plan->options->stolen, member);
 }
 
-static bool check_listed(struct plan *plan, const char *option, const struct plan_list *members)
+/* Checks the members that --lost or --stolen names: each is in the file, and not in both
+ * options. */
+static bool check_option_members(struct plan *plan, const char *option,
+                                 const struct plan_list *members)
 {
     for (uint32_t i = 0; i < members->n; i++) {
         if (file_find_member(plan->file, members->items[i]) == nullptr)
@@ -29,6 +35,9 @@ static bool check_listed(struct plan *plan, const char *option, const struct pla
     return true;
 }
 
+/* Checks that the member's key in the file leads, through any rotations, to the key that holds the
+ * member's live branches. A member without such branches, or one whose key is being replaced, may
+ * have a different key. */
 static bool check_member(struct plan *plan, const struct file_member *member)
 {
     const struct key holder = snapshot_holder(plan->snapshot, &member->key);
@@ -36,6 +45,8 @@ static bool check_member(struct plan *plan, const struct file_member *member)
 
     if (key_is_zero(&member->key))
         return true;
+    /* A former key is refused if it leads to no current key, or if it is offered as the
+     * replacement. */
     if (key_is_zero(&holder) || (is_replaced(plan, member->name) && !key_eq(&holder, &member->key)))
         return PLAN_REFUSE(
             plan, member->place,
@@ -47,7 +58,7 @@ static bool check_member(struct plan *plan, const struct file_member *member)
                       member->name, key_hex(&holder).text);
     for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
         const struct snapshot_capability *branch = &plan->snapshot->branches[i];
-        if (!branch->is_live || !is_main_grant_of(branch, member->name))
+        if (!branch->is_live || !is_for_own_key_of(branch, member->name))
             continue;
         if (key_eq(&branch->subject, &holder))
             return true;
@@ -64,6 +75,8 @@ static bool check_member(struct plan *plan, const struct file_member *member)
     return false;
 }
 
+/* Checks the current key of one grant. `holder` points to the grant's element of plan->holders,
+ * where the earlier elements are already filled in. */
 static bool check_holder(struct plan *plan, const struct file_grant *grant,
                          const struct key *holder)
 {
@@ -84,6 +97,8 @@ static bool check_holder(struct plan *plan, const struct file_grant *grant,
                                "%s has or had this key, but --lost and --stolen need a new one; "
                                "leave the option out if the key is replaced already",
                                branch->member);
+        /* A grant without a member must not go to a key of an expelled member. A member's grant
+         * must not go to a key that holds a live branch of another member. */
         if (grant->member[0] == 0 ? plan_expels(plan, branch->member)
                                   : branch->is_live && !text_eq(branch->member, grant->member))
             return PLAN_REFUSE(plan, place,
@@ -91,6 +106,7 @@ static bool check_holder(struct plan *plan, const struct file_grant *grant,
                                "and a member cannot be renamed",
                                branch->member);
     }
+    /* Two keys that differ in the file may lead to the same current key. */
     for (const struct key *earlier = plan->holders; earlier < holder; earlier++) {
         const struct file_grant *other = &plan->file->grants[earlier - plan->holders];
         if (key_eq(earlier, holder) && other->member[0] != 0 && grant->member[0] != 0 &&
@@ -102,6 +118,8 @@ static bool check_holder(struct plan *plan, const struct file_grant *grant,
     return true;
 }
 
+/* Returns the member that a reader's key belongs to, according to the file or else the cluster, or
+ * "". */
 static const char *member_of_reader(const struct plan *plan, const struct file_grant *reader,
                                     const struct key *holder)
 {
@@ -117,6 +135,7 @@ static const char *member_of_reader(const struct plan *plan, const struct file_g
     return member[0] != 0 ? member : snapshot_member(plan->snapshot, &reader->key);
 }
 
+/* True if the reader already holds this grant, as a live branch without a member. */
 static bool has_grant(const struct snapshot *snapshot, const struct file_grant *reader,
                       const struct key *holder)
 {
@@ -129,9 +148,10 @@ static bool has_grant(const struct snapshot *snapshot, const struct file_grant *
     return false;
 }
 
-/* Refuses a reader's key that belongs to a member, because the signers are told that it is an
- * outsider's, and its grant would survive an expulsion. A reader that has joined a member after its
- * grant only causes a warning, so that it cannot block other changes. */
+/* Refuses a key in a reader's `keys` that belongs to a member. The signers would be told that it is
+ * an outsider's, and its grant would survive the member's expulsion. If the reader already has the
+ * grant and joined the member later, the plan only warns, so that the reader cannot block other
+ * changes. */
 static bool check_outside_reader(struct plan *plan, const struct file_grant *reader,
                                  const struct key *holder)
 {
@@ -155,8 +175,8 @@ static bool check_outside_reader(struct plan *plan, const struct file_grant *rea
 bool plan_keys(struct plan *plan)
 {
     const struct consortium_file *file = plan->file;
-    bool is_good = check_listed(plan, "--lost", &plan->options->lost) &&
-                   check_listed(plan, "--stolen", &plan->options->stolen);
+    bool is_good = check_option_members(plan, "--lost", &plan->options->lost) &&
+                   check_option_members(plan, "--stolen", &plan->options->stolen);
 
     for (uint32_t i = 0; is_good && i < file->n_members; i++)
         is_good = check_member(plan, &file->members[i]);

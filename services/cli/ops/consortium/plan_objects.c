@@ -1,6 +1,8 @@
-/* The step of a plan that deals with objects. It finds the typed objects that would be stranded,
- * because nobody could take their creator's steps, and the objects that expelled members have left.
- * It deletes those that the options ask for. */
+/* The step of a plan that deals with objects. A type can reserve a step for the object's
+ * creator, such as withdrawing a request. An object is *stranded* if it waits for such a step
+ * and no key can take it after the plan. This file finds those objects, and the others that
+ * expelled members have left. It deletes them with --release-objects, and also those that
+ * --end-object names. */
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
@@ -9,11 +11,12 @@
 #include "common/pure/object/object_edit.h"
 #include "services/cli/ops/consortium/plan_steps.h"
 
-/* Even with the longest names, this many deletions fit into one act, and into one proposal. */
+/* Even with the longest names, 64 deletions fit into one act, and 1000 into one proposal. */
 constexpr unsigned OBJECTS_OF_ACT_MAX = 64;
 constexpr unsigned OBJECTS_RELEASED_MAX = 1000;
 
-/* Returns a new set of the keys, in hex, that still hold a capability after the plan. */
+/* Returns a new set of the keys, in hex, that hold a capability after the plan. With --lost, a
+ * member's branches move to its new key, so they do not count for the old one. */
 static json_t *remaining_keys(const struct plan *plan)
 {
     json_t *keys = json_object();
@@ -29,6 +32,8 @@ static json_t *remaining_keys(const struct plan *plan)
     return keys;
 }
 
+/* If the object belongs to a member, that member's key can take the creator's steps until the
+ * member is expelled. Otherwise only the creator can, and its key must be in `remaining`. */
 static bool is_stranded(const struct plan *plan, const json_t *remaining,
                         const struct snapshot_object *object)
 {
@@ -40,13 +45,15 @@ static bool is_stranded(const struct plan *plan, const json_t *remaining,
     return !json_flag(remaining, key_hex(&holder).text);
 }
 
-/* An object with a lease is not deleted. It ends with that lease, which may be another member's. */
+/* True with --release-objects if the object is charged to an expelled member. An object that is
+ * bound to a lease is left alone: it ends with that lease, which may be another member's. */
 static bool is_left_behind(const struct plan *plan, const struct snapshot_object *object)
 {
     return plan->options->releases_objects && !object->has_lease &&
            plan_expels(plan, object->payer);
 }
 
+/* Adds the collected edits to the plan as one transaction, and empties the list. */
 static void add_act(struct plan *plan, struct object_edits *edits)
 {
     UNCLEARED uint8_t bytes[EVENT_BYTES_MAX];
@@ -59,9 +66,10 @@ static void add_act(struct plan *plan, struct object_edits *edits)
     edits->n = 0;
 }
 
-/* Each deletion has a condition, because the object may change while the plan is being signed. A
- * stranded or named object is skipped only if it was created anew. One that an expelled member has
- * merely left behind may be shared, so it is skipped after any change. */
+/* An object may change while the plan is being signed, so each deletion follows a comparison that
+ * skips it on failure (`skip = 1`). A stranded object, or one that --end-object names, is deleted
+ * unless it has been deleted and created again. Any other object may be in use by the remaining
+ * members, so it is deleted only if its revision is unchanged. */
 static void delete_objects(struct plan *plan)
 {
     struct object_edits *edits = mem_new(1, sizeof(*edits));
@@ -70,15 +78,15 @@ static void delete_objects(struct plan *plan)
         const struct snapshot_object *object = &plan->snapshot->objects[i];
         if (plan->object_fates[i] != OBJECT_ENDS)
             continue;
-        const bool may_change =
+        const bool ignores_changes =
             (object->awaits_creator && file_find_member(plan->file, object->member) == nullptr) ||
             plan_list_has(&plan->options->objects, object->name);
         edits->list[edits->n++] =
             (struct object_edit){.action = OBJECT_COMPARE,
                                  .name = log_text(object->name),
-                                 .property = may_change ? OBJECT_CREATED : OBJECT_REVISION,
+                                 .property = ignores_changes ? OBJECT_CREATED : OBJECT_REVISION,
                                  .relation = OBJECT_EQUAL,
-                                 .number = may_change ? object->created : object->revision,
+                                 .number = ignores_changes ? object->created : object->revision,
                                  .skip = 1};
         edits->list[edits->n++] =
             (struct object_edit){.action = OBJECT_DELETE, .name = log_text(object->name)};
@@ -101,6 +109,8 @@ static bool end_named(struct plan *plan, const char *name)
     return plan_refuse_option(plan, "--end-object", name, "no object has this name");
 }
 
+/* Sets the fate of each object that is stranded or left behind. With --release-objects, the first
+ * OBJECTS_RELEASED_MAX of them are deleted. All others are reported as stranded. */
 static void find_stranded(struct plan *plan)
 {
     json_t *remaining = remaining_keys(plan);
@@ -121,7 +131,8 @@ static void find_stranded(struct plan *plan)
     json_decref(remaining);
 }
 
-static bool is_given_away(const struct consortium_file *file, const char *prefix)
+/* True if a grant of the file can put or remove observations below the prefix. */
+static bool has_other_writer(const struct consortium_file *file, const char *prefix)
 {
     for (uint32_t i = 0; i < file->n_grants; i++)
         if (prefixes_overlap(file->grants[i].terms.prefix, prefix) &&
@@ -132,15 +143,16 @@ static bool is_given_away(const struct consortium_file *file, const char *prefix
 }
 
 /* Tells the user how to remove an expelled member's observations. They are not in the ledger, so no
- * act can do it. Prefixes that others use too are omitted, because their values would be lost. */
-static void name_observations(struct plan *plan)
+ * act can do it. Prefixes that the remaining grants can write to are omitted, because the removal
+ * would hit their values too. */
+static void advise_on_observations(struct plan *plan)
 {
     for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
         const struct snapshot_capability *branch = &plan->snapshot->branches[i];
         const char *prefix = branch->terms.prefix;
         if ((branch->is_live || plan->options->releases_objects) &&
             plan_expels(plan, branch->member) && terms_allow(&branch->terms, "observe/put") &&
-            prefix[0] != 0 && !is_given_away(plan->file, prefix))
+            prefix[0] != 0 && !has_other_writer(plan->file, prefix))
             plan_add_text(
                 plan->next_steps, "%s",
                 advice(
@@ -157,7 +169,7 @@ bool plan_objects(struct plan *plan)
     const struct plan_list *named = &plan->options->objects;
 
     find_stranded(plan);
-    name_observations(plan);
+    advise_on_observations(plan);
     for (uint32_t i = 0; i < named->n; i++)
         if (!end_named(plan, named->items[i]))
             return false;

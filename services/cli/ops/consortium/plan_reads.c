@@ -1,6 +1,7 @@
-/* The step of a plan that deals with reading. It limits reads by prefix if the namespace still lets
- * every key read everything, as under rules 6. It also warns about keys that can read more or less
- * than the file suggests. */
+/* The step of a plan that deals with the right to read. Under version 6 of the rules, a
+ * namespace may still let every key read everything; the plan then adds an act that limits each
+ * key to its prefixes. The step also warns of readers that see private prefixes, of members that
+ * can read nothing, and of a partial snapshot. */
 #include "services/cli/ops/consortium/plan_steps.h"
 
 static void warn_of_reader(struct plan *plan, const struct file_grant *reader)
@@ -15,7 +16,7 @@ static void warn_of_reader(struct plan *plan, const struct file_grant *reader)
                           reader->place, grant->place);
 }
 
-static void warn_of_idle_member(struct plan *plan, const struct file_member *member)
+static void warn_of_member_without_grant(struct plan *plan, const struct file_member *member)
 {
     for (uint32_t i = 0; i < plan->file->n_grants; i++)
         if (key_eq(&plan->file->grants[i].key, &member->key))
@@ -38,7 +39,7 @@ void plan_reads(struct plan *plan)
             warn_of_reader(plan, &file->grants[i]);
     for (uint32_t i = 0; i < file->n_members; i++)
         if (!key_is_zero(&file->members[i].key))
-            warn_of_idle_member(plan, &file->members[i]);
+            warn_of_member_without_grant(plan, &file->members[i]);
     if (plan->snapshot->is_partial && plan->acts.n > 0)
         plan_add_text(plan->warnings,
                       "this key cannot read the other members' workers and private "

@@ -1,6 +1,7 @@
-/* The step of a plan that refuses it if the namespace has no room for its types or its names of
- * keys. The validators would reject only those acts and apply the rest, which could leave a policy
- * whose approvers are revoked.
+/* The step of a plan that checks whether the namespace has room for the type versions and key
+ * names that the plan's acts add, and refuses the plan if not. The validators would reject only
+ * those acts and apply the rest. That could revoke a policy's old approvers without registering
+ * the version that lists the new ones.
  *
  * Where the snapshot lacks a figure, the check assumes the best case, so it refuses no plan that
  * fits. */
@@ -8,6 +9,8 @@
 #include "common/pure/schema/namespace_room.h"
 #include "services/cli/ops/consortium/plan_steps.h"
 
+/* What the types in force take of the namespace's room: one version each, and the bytes that
+ * definition_weight charges for it. */
 struct usage {
     uint64_t n_versions, n_bytes;
 };
@@ -22,13 +25,14 @@ static struct usage present_usage(const struct plan *plan)
     return usage;
 }
 
-/* Adds the new version to the usage, and returns false if it does not fit. `present` is the version
- * that it replaces, or nullptr. */
+/* Updates `usage` for the registration of `next`, and returns false if that does not fit. `present`
+ * is the version that it replaces, or nullptr. A version that weighs no more than the unretired one
+ * that it replaces always fits, and a retirement may weigh TYPE_RETIREMENT_BYTES more. */
 static bool add_version(const struct definition *present, const struct definition *next,
                         struct usage *usage)
 {
     const bool retires = definition_is_retired(next);
-    const bool is_no_heavier = present != nullptr && !definition_is_retired(present) &&
+    const bool needs_no_room = present != nullptr && !definition_is_retired(present) &&
                                definition_weight(next) <= definition_weight(present) +
                                                               (retires ? TYPE_RETIREMENT_BYTES : 0);
 
@@ -36,11 +40,12 @@ static bool add_version(const struct definition *present, const struct definitio
         usage->n_versions--;
         usage->n_bytes -= definition_weight(present);
     }
-    if (retires && is_no_heavier) /* a retired type without objects is dropped at once */
+    /* Assume the best case: the retired type has no objects, so the validators drop it at once. */
+    if (retires && needs_no_room)
         return true;
     usage->n_versions++;
     usage->n_bytes += definition_weight(next);
-    return is_no_heavier ||
+    return needs_no_room ||
            (usage->n_versions <= TYPE_VERSIONS_MAX && usage->n_bytes <= TYPE_BYTES_MAX);
 }
 
@@ -61,15 +66,16 @@ static bool refuse_version(struct plan *plan, const char *prefix, const struct u
     return false;
 }
 
-/* It also takes a SchemaDefined, whose payload begins with the same fields. */
-static bool check_version(struct plan *plan, const struct payload_SchemaRegistered *asked,
+/* Checks one act that registers a version. The payload may also be that of a SchemaDefined, which
+ * begins with the same fields. */
+static bool check_version(struct plan *plan, const struct payload_SchemaRegistered *registration,
                           struct usage *usage)
 {
     char prefix[EVENT_RESOURCE_MAX + 1];
     struct definition *next = nullptr;
 
-    MUST(span_to_text(asked->resource, prefix, sizeof(prefix)) &&
-         definition_of_bytes(asked->definition, &next, nullptr) == APM_OK);
+    MUST(span_to_text(registration->resource, prefix, sizeof(prefix)) &&
+         definition_of_bytes(registration->definition, &next, nullptr) == APM_OK);
     const struct snapshot_type *present = snapshot_find_type(plan->snapshot, prefix);
     const bool has_room =
         add_version(present != nullptr ? present->definition : nullptr, next, usage);
@@ -77,6 +83,8 @@ static bool check_version(struct plan *plan, const struct payload_SchemaRegister
     return has_room || refuse_version(plan, prefix, usage);
 }
 
+/* Checks the limit on key names. Only an act that names a key without a name adds to their
+ * number. */
 static bool check_names(struct plan *plan)
 {
     const struct snapshot *snapshot = plan->snapshot;
@@ -104,6 +112,7 @@ bool plan_type_room(struct plan *plan)
 
     for (uint32_t i = 0; i < plan->acts.n; i++) {
         const struct root_act act = acts_at(&plan->acts, i);
+        /* This matches SchemaRegistered and SchemaDefined, which need the same right. */
         if (event_right(act.type) == EVENT_SchemaRegistered &&
             !check_version(plan, &act.payload.SchemaRegistered, &usage))
             return false;

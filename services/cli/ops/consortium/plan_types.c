@@ -1,15 +1,19 @@
 /* The step of a plan that compares the registered types with the file's policies and types, and
- * registers new versions. A type that T0 has registered is retired when it leaves the file. A
- * member's own type is retired only by --retire, or by --release-objects after the member's
- * expulsion. */
+ * registers new versions. To *retire* a type is to register a last version that is marked as
+ * retired. A type that T0 has registered is retired when it leaves the file. A member's own type
+ * is retired only by --retire, or by --release-objects after the member's expulsion. */
 #include "services/cli/ops/consortium/plan_steps.h"
 
 #include "common/platform/schema/definition_retire.h"
 #include "common/pure/governance/rules.h"
 
-/* One retirement takes a tenth of what a proposal may cost, so a plan limits them. */
+/* One retirement takes a tenth of what a proposal may cost, so --release-objects retires at most
+ * this many types in one plan. */
 constexpr unsigned TYPES_RELEASED_MAX = 6;
 
+/* Adds the act that registers `wanted`. The act names the digest of the version that it replaces
+ * (zero: none), so it is rejected if the type changes in the meantime. Only SchemaDefined can carry
+ * a breaking version, or one in the extended definition language. */
 static void add_version(struct plan *plan, const char *prefix, const struct definition *wanted,
                         bool is_breaking)
 {
@@ -36,8 +40,8 @@ static bool is_to_retire(const struct plan *plan, const struct snapshot_type *ty
            (type->is_of_t0 || plan_list_has(&plan->options->types, type->prefix));
 }
 
-/* True with --release-objects if the type lies below an expelled member's prefix, and the file
- * gives that prefix to nobody. */
+/* True with --release-objects if the type lies below an expelled member's prefix, is not in the
+ * file, and overlaps no grant of a remaining member. */
 static bool is_left_behind(const struct plan *plan, const struct snapshot_type *type)
 {
     bool is_found = false;
@@ -71,6 +75,8 @@ static bool retire(struct plan *plan, const struct snapshot_type *type)
     return true;
 }
 
+/* Warns of a type that stays although the file does not list it. Below a member's private prefix
+ * that is normal, so there it warns only if the member's key was stolen. */
 static void warn_if_left_over(struct plan *plan, const struct snapshot_type *type)
 {
     if (definition_is_retired(type->definition) ||
@@ -97,8 +103,10 @@ static void warn_if_left_over(struct plan *plan, const struct snapshot_type *typ
             .text);
 }
 
-/* Returns the key to list in a policy. A seat follows its approver's rotations, so a key that is
- * already listed stays, and a rotation causes no new version. */
+/* Returns the key under which a policy's new version lists the approver that the file gives as
+ * `key`. That is normally the approver's current key. But if `key` is a former key, and the version
+ * in force (`present`, or nullptr) lists any key of that approver, the listed key stays. A seat
+ * follows rotations anyway, so a rotation alone then causes no new version. */
 static struct key key_to_list(const struct plan *plan, const struct snapshot_type *present,
                               const struct key *key)
 {
@@ -108,13 +116,15 @@ static struct key key_to_list(const struct plan *plan, const struct snapshot_typ
         return holder;
     const struct definition_approvers listed = definition_approvers(present->definition);
     for (uint32_t i = 0; i < listed.n_keys; i++) {
-        const struct key of_listed = snapshot_holder(plan->snapshot, &listed.keys[i]);
-        if (key_eq(&of_listed, &holder))
+        const struct key listed_holder = snapshot_holder(plan->snapshot, &listed.keys[i]);
+        if (key_eq(&listed_holder, &holder))
             return listed.keys[i];
     }
     return holder;
 }
 
+/* Adds an act that registers `wanted`, unless it is the version in force. A version is *breaking*
+ * if it refuses something that the version in force accepts. */
 static bool put_in_force(struct plan *plan, const struct file_type *type,
                          const struct definition *wanted)
 {
@@ -147,6 +157,7 @@ static bool put_in_force(struct plan *plan, const struct file_type *type,
     return true;
 }
 
+/* Builds the definition for one of the file's policies, and passes it to put_in_force. */
 static bool put_policy_in_force(struct plan *plan, const struct file_type *type)
 {
     struct policy_form form = type->policy;
@@ -154,8 +165,9 @@ static bool put_policy_in_force(struct plan *plan, const struct file_type *type)
     struct definition *wanted = nullptr;
     const struct snapshot_type *present = snapshot_find_type(plan->snapshot, type->prefix);
 
-    /* The current setting is kept, because a new version would drop the votes on open requests for
-     * a flag that has no effect. */
+    /* `bars_veto` is set if the file says `veto: false`. A new version drops the votes on open
+     * requests, so the flag keeps its registered value unless the file sets it and the cluster's
+     * rules still have vetoes. */
     if (present != nullptr && (!form.bars_veto || plan->snapshot->rules >= RULES_VETOES_ENDED))
         form.bars_veto = definition_approvers(present->definition).bars_veto;
     for (uint32_t i = 0; i < form.n; i++)

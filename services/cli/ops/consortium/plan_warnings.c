@@ -1,17 +1,20 @@
-/* The step of a plan that warns where one member could still harm the others, and lists what
- * remains to be done after an expulsion. Only the file says which member has which validators and
- * T0 keys; the cluster does not know. */
+/* The step of a plan that warns where one member could still harm the others, and of likely
+ * mistakes in the file. It also notes which members are new, and what remains to be done after
+ * an expulsion or a theft. Only the file says which member has which validators and T0 keys; the
+ * cluster does not know. */
 #include "services/cli/ops/consortium/plan_steps.h"
 
 #include "common/pure/base/edit_distance.h"
 
 /* ---- validators and T0 keys ---- */
 
-/* A member's validators and T0 keys, with one bit for each position in the cluster's lists. */
+/* A set of validators and T0 keys. Bit i stands for position i in the lists of struct electors,
+ * which has the cluster's validators and T0 keys. */
 struct member_part {
     uint64_t validators, t0_keys;
 };
 
+/* Returns those of the member's validators and T0 keys that the cluster really has. */
 static struct member_part part_of(const struct electors *electors, const struct file_member *member)
 {
     struct member_part part = {0, 0};
@@ -25,6 +28,8 @@ static struct member_part part_of(const struct electors *electors, const struct 
     return part;
 }
 
+/* Warns if `who`, with so many validators and T0 keys, has more validators than may be faulty, can
+ * reach T0's threshold alone, or leaves the others too few keys to reach it. */
 static void warn_of_power(struct plan *plan, const char *who, uint32_t n_validators,
                           uint32_t n_keys)
 {
@@ -50,8 +55,9 @@ static void warn_of_power(struct plan *plan, const char *who, uint32_t n_validat
             who, n_keys, t0->n, t0->threshold);
 }
 
-/* For validators and T0 keys that the file gives to nobody, it warns if even an equal division
- * would give one member too many. */
+/* Warns of validators and T0 keys that the file lists under no member; `listed` has all the others.
+ * It then assumes that the members divide them equally, and checks the largest share, rounded
+ * up. */
 static void warn_of_unlisted(struct plan *plan, struct member_part listed)
 {
     const struct electors *electors = &plan->snapshot->electors;
@@ -77,6 +83,8 @@ static void warn_of_unlisted(struct plan *plan, struct member_part listed)
                   (n_keys + n - 1) / n);
 }
 
+/* Lists what to do after an expulsion. A validator or T0 key that is not in `listed` may be the
+ * expelled member's. */
 static void list_next_steps(struct plan *plan, struct member_part listed)
 {
     const struct electors *electors = &plan->snapshot->electors;
@@ -118,6 +126,8 @@ static void warn_of_cluster(struct plan *plan)
 
 /* ---- rights ---- */
 
+/* The built-in rights. Those with a `harm` must come first, because warn_of_rights stops at the
+ * first one without. */
 static const struct {
     const char *right;
     const char *harm; /* what it allows below a shared prefix; nullptr: no harm */
@@ -142,11 +152,13 @@ static const struct {
     {RIGHT_TO_READ, nullptr},
 };
 
-/* An unknown right only causes a warning, because registered types define rights of their own. */
+/* Warns of a right that looks like a mistake: its verb is "read", it is within two edits of a
+ * built-in right, or it has the family (the part before the slash) of one. Other unknown rights
+ * pass silently, because types define rights of their own. */
 static void warn_of_spelling(struct plan *plan, const char *place, struct right right)
 {
     const char *meant = nullptr;
-    uint32_t least = UINT32_MAX;
+    uint32_t least_distance = UINT32_MAX;
     char text[ID_BYTES_MAX + 1];
 
     (void)snprintf(text, sizeof(text), "%.*s", (int)(right.family.size + 1 + right.verb.size),
@@ -156,9 +168,9 @@ static void warn_of_spelling(struct plan *plan, const char *place, struct right 
             return;
         const uint32_t distance = edit_distance(text, known_rights[i].right);
         const bool is_of_family = strncmp(text, known_rights[i].right, right.family.size + 1) == 0;
-        if (distance < least && (distance <= 2 || is_of_family)) {
+        if (distance < least_distance && (distance <= 2 || is_of_family)) {
             meant = known_rights[i].right;
-            least = distance;
+            least_distance = distance;
         }
     }
     if (span_is_text(right.verb, "read"))
@@ -190,6 +202,8 @@ static void warn_of_rights(struct plan *plan, const struct file_grant *grant)
                           known_rights[i].right, known_rights[i].harm);
 }
 
+/* Warns if the seat belongs to no member, or if its member has enough seats to approve alone in a
+ * policy that needs several votes. */
 static void warn_of_seats(struct plan *plan, const struct file_grant *seat)
 {
     const struct file_type *type = file_find_type(plan->file, seat->terms.prefix);
@@ -215,6 +229,8 @@ static void warn_of_seats(struct plan *plan, const struct file_grant *seat)
 
 /* ---- members ---- */
 
+/* Records the grant's member as admitted if it has no live branch yet. It warns if the member still
+ * has the name that the export made from its key. */
 static void note_admission(struct plan *plan, const struct file_grant *grant)
 {
     for (size_t i = 0; i < plan->snapshot->n_branches; i++)

@@ -1,5 +1,5 @@
-/* The look-ups in a snapshot: capabilities by id, types by prefix, and the current key of an actor
- * that has rotated. They do no I/O. */
+/* Indexes a snapshot and looks things up in it: capabilities, types, seats, and the member, name
+ * and current key for a key. Nothing here does I/O. */
 #include "services/cli/ops/consortium/snapshot.h"
 
 #include <stdlib.h>
@@ -44,6 +44,7 @@ void snapshot_link(struct snapshot *snapshot)
     snapshot->n_branches = 0;
     for (size_t i = 0; i < snapshot->n_capabilities; i++) {
         struct snapshot_capability *capability = &snapshot->capabilities[i];
+        /* The sort has put parents first, so the parent is already in the index. */
         const struct snapshot_capability *parent = snapshot_find(snapshot, capability->parent);
         capability->branch = parent != nullptr ? parent->branch : nullptr;
         if (capability->depth == 1)
@@ -99,7 +100,8 @@ const char *snapshot_name(const struct snapshot *snapshot, const struct key *key
     return json_text(snapshot->names, key_hex(key).text);
 }
 
-/* Returns the current key of a live branch that has this key or was granted to it, or nullptr. */
+/* If a live branch is held by this key or was granted to it, returns the key that holds the branch
+ * now, and otherwise nullptr. */
 static const struct key *live_holder(const struct snapshot *snapshot, const struct key *key)
 {
     for (size_t i = 0; i < snapshot->n_branches; i++) {
@@ -111,6 +113,7 @@ static const struct key *live_holder(const struct snapshot *snapshot, const stru
     return nullptr;
 }
 
+/* Returns the key that replaced this one in a rotation that the cluster remembers, or nullptr. */
 static const struct key *remembered_successor(const struct snapshot *snapshot,
                                               const struct key *key)
 {
@@ -120,8 +123,11 @@ static const struct key *remembered_successor(const struct snapshot *snapshot,
     return nullptr;
 }
 
-/* An ended branch still shows a rotation after the cluster has forgotten the actor. */
-static const struct key *past_successor(const struct snapshot *snapshot, const struct key *key)
+/* Returns the last key of a branch that was granted to `key` and then moved by a rotation, or
+ * nullptr. An ended branch shows this even after the cluster has forgotten the actor and its
+ * rotations. */
+static const struct key *successor_in_branches(const struct snapshot *snapshot,
+                                               const struct key *key)
 {
     for (size_t i = 0; i < snapshot->n_branches; i++)
         if (key_eq(&snapshot->branches[i].approved_key, key) &&
@@ -132,6 +138,8 @@ static const struct key *past_successor(const struct snapshot *snapshot, const s
 
 struct key snapshot_holder(const struct snapshot *snapshot, const struct key *key)
 {
+    /* False if the last step came from an ended branch, whose key may have been replaced again
+     * since. */
     bool is_current = true;
 
     for (uint32_t i = 0; i < ROTATIONS_FOLLOWED_MAX && !key_is_zero(key); i++) {
@@ -139,7 +147,8 @@ struct key snapshot_holder(const struct snapshot *snapshot, const struct key *ke
         if (holder != nullptr)
             return *holder;
         const struct key *remembered = remembered_successor(snapshot, key);
-        const struct key *next = remembered != nullptr ? remembered : past_successor(snapshot, key);
+        const struct key *next =
+            remembered != nullptr ? remembered : successor_in_branches(snapshot, key);
         if (next == nullptr)
             return is_current ? *key : (struct key){{0}};
         is_current = remembered != nullptr;
@@ -148,8 +157,9 @@ struct key snapshot_holder(const struct snapshot *snapshot, const struct key *ke
     return (struct key){{0}};
 }
 
-/* A key that T0 has approved was in use under rules 5, and those rules remember an actor's oldest
- * such key for ever. */
+/* Since version 5 of the rules, the cluster keeps the key from which an actor first rotated. A key
+ * to which T0 granted a branch was in use under those rules. It is therefore the first key if a
+ * remembered rotation starts from it and none leads to it. */
 bool snapshot_is_first_key(const struct snapshot *snapshot, const struct key *key)
 {
     bool is_approved = false;

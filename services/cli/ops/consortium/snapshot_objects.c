@@ -1,5 +1,8 @@
-/* Lists the objects that a plan needs from the validators, and then asks which member each of them
- * belongs to. */
+/* Lists the objects that a plan needs, and then asks for each of them which member it belongs to
+ * and which member it is charged to.
+ *
+ * A type is a state machine, and can reserve a step for the object's creator. An object *waits
+ * for its creator* if such a step starts from its current state. */
 #include "services/cli/ops/consortium/snapshot_objects.h"
 
 #include "common/platform/json/json_field.h"
@@ -8,7 +11,8 @@
 #include "services/cli/ops/cluster/reading.h"
 #include "services/cli/ops/consortium/plan_steps.h"
 
-/* The limit for the names in one query. Escaping them as JSON may double their size. */
+/* One query stops taking object names once they have this many bytes. Escaping them as JSON may
+ * double their size. */
 #define NAMES_BYTES_MAX (3u * KIB)
 
 static bool awaits_creator(const struct definition *definition, const char *state_name)
@@ -31,7 +35,8 @@ static bool has_steps_of_creator(const struct definition *definition)
     return false;
 }
 
-static const char *keep(struct snapshot *snapshot, const char *text)
+/* Returns a copy of the text that lives as long as the snapshot. */
+static const char *keep_text(struct snapshot *snapshot, const char *text)
 {
     json_t *copy = json_string(text);
 
@@ -39,11 +44,11 @@ static const char *keep(struct snapshot *snapshot, const char *text)
     return json_string_value(copy);
 }
 
-/* The objects from several lists, without duplicates. */
+/* The state for gathering the results of several listings into the snapshot, without duplicates. */
 struct collection {
     struct apm2_session *session;
     struct snapshot *snapshot;
-    json_t *names; /* a set */
+    json_t *names; /* the set of the object names that the snapshot already has */
     struct command_error *error;
 };
 
@@ -55,8 +60,10 @@ static bool waits_for_creator(const struct snapshot *snapshot, const struct apm2
     return false;
 }
 
-static void take(const struct collection *collection, const struct apm2_objects *objects,
-                 bool takes_all)
+/* Copies into the snapshot the objects that wait for their creator, or with `keeps_all` every
+ * object. */
+static void add_objects(const struct collection *collection, const struct apm2_objects *objects,
+                        bool keeps_all)
 {
     struct snapshot *snapshot = collection->snapshot;
 
@@ -65,11 +72,11 @@ static void take(const struct collection *collection, const struct apm2_objects 
     for (size_t i = 0; i < objects->n; i++) {
         const struct apm2_object *object = objects->list[i];
         const bool waits = waits_for_creator(snapshot, object);
-        if ((!waits && !takes_all) || json_flag(collection->names, object->name))
+        if ((!waits && !keeps_all) || json_flag(collection->names, object->name))
             continue;
         json_set(collection->names, object->name, json_true());
         struct snapshot_object *copy = &snapshot->objects[snapshot->n_objects++];
-        *copy = (struct snapshot_object){.name = keep(snapshot, object->name),
+        *copy = (struct snapshot_object){.name = keep_text(snapshot, object->name),
                                          .member = "",
                                          .payer = "",
                                          .revision = object->revision,
@@ -80,8 +87,10 @@ static void take(const struct collection *collection, const struct apm2_objects 
     }
 }
 
+/* Lists the selected objects, and passes them to add_objects. Returns false with the error filled
+ * in. */
 static bool list(const struct collection *collection, struct apm2_selection selection,
-                 bool takes_all)
+                 bool keeps_all)
 {
     struct apm2_error_detail why;
     struct apm2_call *call = nullptr;
@@ -93,11 +102,12 @@ static bool list(const struct collection *collection, struct apm2_selection sele
                          apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, &why);
     const bool is_denied =
         !is_read && collection->snapshot->is_partial && apm_err_named(why.error) == APM_ERR_DENIED;
-    /* A prefix that the key may not read is skipped, and the plan warns that its lists are
-     * incomplete. But objects that are to be deleted have to be known. */
-    const bool is_hidden = is_denied && !takes_all;
+    /* If the key may not read the prefix, the listing is skipped, and plan_reads.c warns that the
+     * plan's lists are incomplete. With `keeps_all` the objects are to be deleted, so that is an
+     * error. */
+    const bool is_hidden = is_denied && !keeps_all;
     if (is_read)
-        take(collection, apm2_call_objects(call), takes_all);
+        add_objects(collection, apm2_call_objects(call), keeps_all);
     else if (!is_hidden)
         (void)command_fail_detail(collection->error, &why);
     if (is_denied && !is_hidden)
@@ -106,7 +116,8 @@ static bool list(const struct collection *collection, struct apm2_selection sele
     return is_read || is_hidden;
 }
 
-/* Asks for the members and payers of as many objects from `*next` on as fit into one query. */
+/* Fills in `member` and `payer` for as many objects from index `*next` on as fit into one query,
+ * and advances `*next` past them. */
 static bool read_members(const struct target *target, struct snapshot *snapshot, size_t *next,
                          struct command_error *error)
 {
@@ -126,8 +137,9 @@ static bool read_members(const struct target *target, struct snapshot *snapshot,
     for (size_t i = first; is_read && i < *next; i++) {
         struct snapshot_object *object = &snapshot->objects[i];
         object->member =
-            keep(snapshot, json_text(json_object_get(answer, "members"), object->name));
-        object->payer = keep(snapshot, json_text(json_object_get(answer, "payers"), object->name));
+            keep_text(snapshot, json_text(json_object_get(answer, "members"), object->name));
+        object->payer =
+            keep_text(snapshot, json_text(json_object_get(answer, "payers"), object->name));
     }
     snapshot->is_confirmed &= !is_read || json_flag(answer, "confirmed");
     json_decref(answer);
@@ -140,7 +152,8 @@ static bool is_of_expelled(const struct consortium_file *file,
     return branch->member[0] != 0 && file_find_member(file, branch->member) == nullptr;
 }
 
-/* Only an expulsion can strand objects, because a member's new key takes over its objects. */
+/* True if the file expels a member. Nothing else strands objects, because a member's new key takes
+ * over the objects of its old one. */
 static bool may_strand(const struct consortium_file *file, const struct snapshot *snapshot)
 {
     for (size_t i = 0; i < snapshot->n_branches; i++) {
@@ -151,10 +164,12 @@ static bool may_strand(const struct consortium_file *file, const struct snapshot
     return false;
 }
 
-/* Everything that a member has stored lies below the prefixes of its grants. Those are listed only
- * for --release-objects, so that an expulsion does not need the right to read private prefixes. */
+/* Makes three kinds of listing. First come the prefixes of expelled members' branches, below which
+ * lies all that they have stored. These are listed only for --release-objects, so that a plain
+ * expulsion needs no right to read private prefixes. With `lists_types`, the types that have steps
+ * for the creator follow. Last come the names from --end-object. */
 static bool list_all(const struct collection *collection, const struct consortium_file *file,
-                     const struct plan_options *options, bool wants_all)
+                     const struct plan_options *options, bool lists_types)
 {
     const struct snapshot *snapshot = collection->snapshot;
     const struct plan_list *named = &options->objects;
@@ -165,7 +180,7 @@ static bool list_all(const struct collection *collection, const struct consortiu
         is_good = !is_of_expelled(file, branch) || terms_are_seat(&branch->terms) ||
                   list(collection, (struct apm2_selection){.prefix = branch->terms.prefix}, true);
     }
-    for (size_t i = 0; is_good && wants_all && i < snapshot->n_types; i++) {
+    for (size_t i = 0; is_good && lists_types && i < snapshot->n_types; i++) {
         const struct snapshot_type *type = &snapshot->types[i];
         is_good = !has_steps_of_creator(type->definition) ||
                   list(collection, (struct apm2_selection){.prefix = type->prefix},
@@ -180,18 +195,19 @@ enum apm_err snapshot_read_objects(const struct target *target, const struct con
                                    const struct plan_options *options, struct snapshot *snapshot,
                                    struct command_error *ret_error)
 {
-    const bool wants_all = options->releases_objects || may_strand(file, snapshot);
+    const bool lists_types = options->releases_objects || may_strand(file, snapshot);
     struct session *reading = nullptr;
     struct target asking = *target;
 
-    if (!snapshot->is_joint || (!wants_all && options->objects.n == 0))
+    if (!snapshot->is_joint || (!lists_types && options->objects.n == 0))
         return APM_OK;
-    if (!snapshot->is_confirmed) /* as for the rest of the snapshot */
+    /* If the rest of the snapshot is one node's word, the objects need no confirmation either. */
+    if (!snapshot->is_confirmed)
         asking.trusts_node = true;
     json_t *names = json_object();
     bool is_good = session_open_as_asked(&asking, &reading, ret_error) == APM_OK &&
                    list_all(&(struct collection){reading->library, snapshot, names, ret_error},
-                            file, options, wants_all);
+                            file, options, lists_types);
     json_decref(names);
     for (size_t next = 0; is_good && next < snapshot->n_objects;)
         is_good = read_members(&asking, snapshot, &next, ret_error);

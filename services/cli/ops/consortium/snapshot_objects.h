@@ -8,8 +8,10 @@
 
 #include "services/cli/ops/consortium/plan.h"
 
-/* Reads the objects that the options name. If the plan may strand objects or is to release them, it
- * also reads those that wait for their creators. */
+/* Reads the objects that --end-object names. If the file expels a member, it also reads those that
+ * wait for a step of their creator. With --release-objects, it reads all objects below expelled
+ * members' prefixes, and all of the types that have such steps. After a failure the snapshot has no
+ * objects. */
 [[nodiscard]] enum apm_err snapshot_read_objects(const struct target *target,
                                                  const struct consortium_file *file,
                                                  const struct plan_options *options,

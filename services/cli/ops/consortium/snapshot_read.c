@@ -1,6 +1,9 @@
-/* Reads a snapshot from the validators, with several paged queries. The count of T0's changes is
- * read first. A proposal carries that count, so it is rejected if T0 has changed anything since the
- * reading began. */
+/* Reads a snapshot from the validators with several paged queries. Each take_ function copies
+ * one page of an answer into the snapshot.
+ *
+ * The queries do not see one moment of the ledger, so the count of T0's changes is read first. A
+ * proposal carries that count, and is rejected if T0 has changed anything since the reading
+ * began. */
 #include "services/cli/ops/consortium/snapshot.h"
 
 #include <stdlib.h>
@@ -18,6 +21,7 @@
 
 constexpr unsigned IDS_PER_QUERY = 64;
 
+/* The arguments of snapshot_read, which all its parts need. */
 struct source {
     const struct target *target;
     struct snapshot *snapshot;
@@ -28,7 +32,8 @@ struct source {
 /* Returns false if the page is malformed, or a further read has failed. */
 typedef bool page_taker(const struct source *source, json_t *page);
 
-/* Passes each page of the query to `take`. It takes ownership of `args`. */
+/* Runs the query named `verb`, and passes each page of the answer to `take`. It takes ownership of
+ * `args`. */
 static bool read_pages(const struct source *source, const char *verb, json_t *args,
                        page_taker *take)
 {
@@ -40,6 +45,7 @@ static bool read_pages(const struct source *source, const char *verb, json_t *ar
         json_t *page = nullptr;
         is_good = reading_next(&reading, &page, source->error) == APM_OK && take(source, page);
         source->snapshot->is_confirmed &= page == nullptr || json_flag(page, "confirmed");
+        /* The last page has no `next`, and json_object_set fails if the value is nullptr. */
         has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
         json_decref(page);
     }
@@ -51,7 +57,8 @@ static bool read_pages(const struct source *source, const char *verb, json_t *ar
     return is_good;
 }
 
-static const char *keep(struct snapshot *snapshot, const json_t *row, const char *name)
+/* Returns the row's string of this name, or "", and keeps it alive as long as the snapshot. */
+static const char *keep_text(struct snapshot *snapshot, const json_t *row, const char *name)
 {
     (void)json_array_append(snapshot->texts, json_object_get(row, name));
     return json_text(row, name);
@@ -62,9 +69,11 @@ static bool take_key(const json_t *row, const char *name, struct key *ret_key)
     return json_field_hex(row, name, sizeof(*ret_key), ret_key->b);
 }
 
-/* Notes how much the reading key can see. It refuses a key that sees only its own capabilities,
- * because a plan would then make the other members' grants a second time. */
-static bool take_sight(const struct source *source, const json_t *page)
+/* Notes which capabilities the reading key can see. The page's `sight` is "all", "grants" (its own
+ * and the branches) or "own". It refuses "own", because a plan would miss the other members'
+ * branches and grant them a second time. SNAPSHOT_WORK is exempt, because it serves to amend a
+ * capability below the key's own. */
+static bool take_visibility(const struct source *source, const json_t *page)
 {
     const char *sight = json_text(page, "sight");
 
@@ -79,6 +88,8 @@ static bool take_sight(const struct source *source, const json_t *page)
     return false;
 }
 
+/* Takes the answer to the query `members`: whether the namespace is joint, the count of T0's
+ * changes, and the cluster's validators and T0 keys. */
 static bool take_governance(const struct source *source, json_t *page)
 {
     struct electors *electors = &source->snapshot->electors;
@@ -88,6 +99,8 @@ static bool take_governance(const struct source *source, json_t *page)
     source->snapshot->n_root_changes = json_u64(page, "root_changes");
     source->snapshot->voids = json_object_get(page, "voids");
     (void)json_array_append(source->snapshot->texts, source->snapshot->voids);
+    /* Approvals expire by the cluster's time, so that time is kept if it is well ahead of our
+     * clock. */
     if (json_u64(page, "time_ms") > clock_wall_ms() + TIME_AHEAD_MAX_MS)
         electors->block_time_ms = json_u64(page, "time_ms");
     for (uint32_t *n = &electors->n_validators; *n < json_array_size(rows); ++*n)
@@ -96,7 +109,8 @@ static bool take_governance(const struct source *source, json_t *page)
             !json_field_text(json_array_get(rows, *n), "id", electors->ids[*n],
                              sizeof(electors->ids[*n])))
             return false;
-    return take_sight(source, page) && proposal_read_t0(json_object_get(page, "t0"), &electors->t0);
+    return take_visibility(source, page) &&
+           proposal_read_t0(json_object_get(page, "t0"), &electors->t0);
 }
 
 static bool take_parameters(const struct source *source, json_t *page)
@@ -105,6 +119,8 @@ static bool take_parameters(const struct source *source, json_t *page)
 
     source->snapshot->rules = json_u64(values, "rules_version");
     source->snapshot->block_cost_max = json_u64(values, "block_cost_max");
+    /* Every live capability also reserves the place of one actor, so the lower of the two limits
+     * applies, and the use of actors_max counts against it. */
     source->snapshot->n_free_slots =
         minus_u64(min_u64(json_u64(values, "actors_max"), json_u64(values, "capabilities_max")),
                   json_u64(json_object_get(page, "used"), "actors_max"));
@@ -131,18 +147,19 @@ static bool take_capabilities(const struct source *source, json_t *page)
         struct snapshot_capability *capability =
             &snapshot->capabilities[snapshot->n_capabilities++];
         *capability = (struct snapshot_capability){
-            .id = keep(snapshot, row, "id"),
-            .parent = keep(snapshot, row, "parent"),
+            .id = keep_text(snapshot, row, "id"),
+            .parent = keep_text(snapshot, row, "parent"),
             .depth = json_u64(row, "depth"),
-            .terms = {keep(snapshot, row, "resource_prefix"), keep(snapshot, row, "rights"),
-                      json_u64(row, "leases_max"), json_u64(row, "actors_max"),
-                      json_u64(row, "lease_ttl_max_ms")},
+            .terms = {keep_text(snapshot, row, "resource_prefix"),
+                      keep_text(snapshot, row, "rights"), json_u64(row, "leases_max"),
+                      json_u64(row, "actors_max"), json_u64(row, "lease_ttl_max_ms")},
             .is_live = text_eq(json_text(row, "state"), "live"),
             .expires_ms = json_u64(row, "expires_ms"),
             .n_below = json_u64(row, "actors"),
-            .member = keep(snapshot, row, "member"),
+            .member = keep_text(snapshot, row, "member"),
         };
-        /* An ended capability loses its parent when its leases are released. */
+        /* An ended capability without a parent has had its leases released. They may still be
+         * counted until the validators have removed them, but they are over. */
         capability->n_leases =
             capability->is_live || capability->parent[0] != 0 ? json_u64(row, "leases") : 0;
         if (!take_key(row, "subject", &capability->subject))
@@ -161,6 +178,8 @@ static bool take_approved_keys(const struct source *source, json_t *page)
     return true;
 }
 
+/* Reads and links the capabilities. In a joint namespace it then asks, in batches, for each
+ * branch's `approved_key`, which the list of capabilities lacks. */
 static bool read_capabilities(const struct source *source)
 {
     struct snapshot *snapshot = source->snapshot;
@@ -186,6 +205,7 @@ static bool take_rotations(const struct source *source, json_t *page)
                                             sizeof(struct snapshot_rotation));
     for (size_t i = 0; i < json_array_size(rows); i++) {
         struct snapshot_rotation *rotation = &snapshot->rotations[snapshot->n_rotations];
+        /* Only the row of a replaced key has a `successor`. The other rows are skipped. */
         snapshot->n_rotations += take_key(json_array_get(rows, i), "key", &rotation->from) &&
                                  take_key(json_array_get(rows, i), "successor", &rotation->to);
     }
@@ -204,8 +224,8 @@ static bool take_leases(const struct source *source, json_t *page)
         const json_t *row = json_array_get(rows, i);
         struct snapshot_lease *lease = &snapshot->leases[snapshot->n_leases++];
         *lease =
-            (struct snapshot_lease){.resource = keep(snapshot, row, "resource"),
-                                    .holder = keep(snapshot, row, "holder"),
+            (struct snapshot_lease){.resource = keep_text(snapshot, row, "resource"),
+                                    .holder = keep_text(snapshot, row, "holder"),
                                     .ttl_ms = json_u64(row, "ttl_ms"),
                                     .payer = snapshot_find(snapshot, json_text(row, "capability"))};
         (void)json_field_hex(row, "session", sizeof(lease->session), lease->session.b);
@@ -216,6 +236,7 @@ static bool take_leases(const struct source *source, json_t *page)
     return true;
 }
 
+/* Appends one type to the snapshot, in the room that take_versions has allocated. */
 static bool take_definition(const struct source *source, json_t *page)
 {
     struct snapshot *snapshot = source->snapshot;
@@ -230,12 +251,14 @@ static bool take_definition(const struct source *source, json_t *page)
         bytes != nullptr &&
         definition_of_bytes(span_of(bytes, row.size), &type->definition, nullptr) == APM_OK;
     free(bytes);
-    type->prefix = keep(snapshot, version, "prefix");
+    type->prefix = keep_text(snapshot, version, "prefix");
     type->is_of_t0 = key_eq(&row.registered_by, &joint_root_key);
     snapshot->n_types += is_read;
     return is_read;
 }
 
+/* The page lists type versions without their definitions. For the newest version of each type, a
+ * further query fetches the definition. */
 static bool take_versions(const struct source *source, json_t *page)
 {
     struct snapshot *snapshot = source->snapshot;
@@ -274,6 +297,7 @@ static bool take_names(const struct source *source, json_t *page)
         (void)json_object_set(snapshot->names, json_text(row, "key"), json_object_get(row, "name"));
         (void)json_object_set(snapshot->name_members, json_text(row, "key"),
                               json_object_get(row, "member"));
+        /* A row has `current_key` if the named key has been rotated since. */
         snapshot->n_names_in_use +=
             (take_key(row, "current_key", &key) || take_key(row, "key", &key)) &&
             holds_any(snapshot, &key);
@@ -281,8 +305,8 @@ static bool take_names(const struct source *source, json_t *page)
     return true;
 }
 
-/* A failure is ignored, because a member that keeps renaming its workers could otherwise block all
- * plans. */
+/* Reads the names of keys, and ignores a failure. A member that keeps renaming its workers can
+ * prevent the validators from giving the same answer, and must not block all plans that way. */
 static void read_names(struct source source)
 {
     source.error = &(struct command_error){0};
@@ -329,13 +353,15 @@ enum apm_err snapshot_read(const struct target *target, const char *space,
         return command_fail_detail(ret_error, &why);
     apm2_key_close(&key); /* it was read only to unlock it, and to report a bad --key */
     const bool is_read = read_all(&source);
-    /* An export only shows what is stored. All other readers go on to change something. */
+    /* Refuse a cluster whose rules are too old for this program to change anything. The export,
+     * which alone uses SNAPSHOT_WITHOUT_LEASES, changes nothing and is exempt. */
     if (is_read && extent != SNAPSHOT_WITHOUT_LEASES &&
         require_served_rules(snapshot->rules, ret_error) != APM_OK)
         return ret_error->err;
     if (is_read && !snapshot->is_confirmed)
         tell_note("note: not confirmed, this is the word of one node; with a member's --key, other "
                   "validators confirm it");
+    /* Without a node on this host (no run_dir), only an actor's key can read. */
     if (!is_read && cluster.nodes[0].run_dir[0] == 0 &&
         (ret_error->err == APM_ERR_DENIED || cluster.actor_key[0] == 0))
         command_hint(ret_error, ACTS_NO_ACTOR_HINT);

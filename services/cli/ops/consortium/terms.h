@@ -15,8 +15,8 @@
 #define TERMS_REQUESTER_RIGHTS "adjudication/request capability/*"
 
 struct terms {
-    const char *prefix;              /* "": all names */
-    const char *rights;              /* sorted, as rights_text gives them */
+    const char *prefix; /* "": all names */
+    const char *rights; /* such as "key/rotate lease/issue", sorted as by rights_text */
     uint64_t leases_max, actors_max; /* 0: no quota */
     uint64_t lease_ttl_max_ms;       /* 0: no limit */
 };
@@ -38,8 +38,8 @@ static inline bool terms_allow(const struct terms *terms, const char *right)
     return rights_text_covers(log_text(terms->rights), log_text(right));
 }
 
-/* Returns the rights as a list for an event. The terms must come from a file, which limits their
- * number. */
+/* Returns the rights as a list for an event; the items point into `terms`. The terms must come from
+ * a consortium's file, whose parser ensures that the rights fit into the list. */
 static inline struct event_list terms_list_rights(const struct terms *terms)
 {
     struct event_list list = {.n = 0};
@@ -50,8 +50,8 @@ static inline struct event_list terms_list_rights(const struct terms *terms)
     return list;
 }
 
-/* True for the grant behind an approver's seat. It goes to the approver's key, not to the
- * member's. */
+/* True if these are the terms of a seat, which allow only voting in a policy. A seat goes to the
+ * approver's key, not to the member's. */
 static inline bool terms_are_seat(const struct terms *terms)
 {
     return text_eq(terms->rights, POLICY_APPROVER_RIGHT);

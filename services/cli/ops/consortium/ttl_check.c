@@ -8,7 +8,9 @@
 #include "common/pure/event/outcome.h"
 #include "services/cli/ops/consortium/snapshot.h"
 
-/* True if the capability allows all that the grant asks for. */
+/* True if the new capability could be granted from this one. It must have all the requested rights.
+ * If the payload names a parent in `from`, it must be that one; otherwise it must allow granting
+ * and cover the prefix, if one is requested. */
 static bool may_be_parent(const struct snapshot_capability *capability, const json_t *grant)
 {
     const char *from = json_text(grant, "from"), *prefix = json_text(grant, "resource_prefix");
@@ -23,13 +25,14 @@ static bool may_be_parent(const struct snapshot_capability *capability, const js
     return is_fit;
 }
 
-/* If none of the signer's capabilities could be the parent, the check passes, and the grant's own
- * rejection says why. */
+/* Refuses the request if the amendment would be rejected, because the signer lacks the right to
+ * amend or the limit exceeds that of every possible parent. If no capability of the signer could be
+ * the parent, the check passes: the validators then reject the grant itself, and say why. */
 static enum apm_err check_signer(const struct snapshot *snapshot, const uint8_t *signer,
                                  const json_t *grant, uint64_t limit_ms,
                                  struct command_error *error)
 {
-    uint64_t longest_ms = 0;
+    uint64_t longest_ms = 0; /* the highest ttl that a possible parent allows; 0: no parent */
     bool may_revoke = false;
 
     for (const struct snapshot_capability *capability = snapshot->capabilities;
@@ -56,9 +59,11 @@ static enum apm_err check_signer(const struct snapshot *snapshot, const uint8_t 
     return error->err;
 }
 
-/* An existing capability with the same limit is accepted, so that a request can be repeated. */
-static enum apm_err check_cluster(const struct snapshot *snapshot, const char *id,
-                                  uint64_t limit_ms, struct command_error *error)
+/* Refuses an id that a live capability has, because the grant would fail and the amendment would
+ * change that capability. If it has the same limit already, it passes, so that a request can be
+ * repeated. */
+static enum apm_err check_id_is_free(const struct snapshot *snapshot, const char *id,
+                                     uint64_t limit_ms, struct command_error *error)
 {
     const struct snapshot_capability *present = snapshot_find(snapshot, id);
 
@@ -81,7 +86,7 @@ enum apm_err ttl_check_grant(const struct target *target, uint64_t limit_ms, con
 
     if (snapshot_read(target, space != nullptr ? space : NAMESPACE_KERNEL, SNAPSHOT_CAPABILITIES,
                       &snapshot, ret_error) == APM_OK &&
-        check_cluster(&snapshot, id, limit_ms, ret_error) == APM_OK &&
+        check_id_is_free(&snapshot, id, limit_ms, ret_error) == APM_OK &&
         check_signer(&snapshot, signer, grant, limit_ms, ret_error) == APM_OK)
         *ret_amendment =
             json_pack("{s:s, s:I}", "capability_id", id, "lease_ttl_max_ms", (json_int_t)limit_ms);

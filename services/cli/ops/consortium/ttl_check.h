@@ -1,9 +1,11 @@
 /*
- * ttl_check - checks a grant with --lease-ttl-max before it is submitted.
+ * ttl_check - checks a request to grant a capability with --lease-ttl-max, before it is
+ * submitted.
  *
- * Such a grant takes two events: the grant itself, and an amendment that sets the limit. Either
- * could be rejected alone. So the check refuses a grant that would be left without its limit, and
- * one whose amendment would change a capability that already exists.
+ * The request takes two events: the grant itself, and an amendment that sets the limit on its
+ * leases' ttl. The validators could reject either and apply the other. So the check refuses the
+ * request if the new capability would be left without its limit, or if the amendment would
+ * change an existing capability with the same id.
  */
 #ifndef APM2_CLI_TTL_CHECK_H
 #define APM2_CLI_TTL_CHECK_H
@@ -13,8 +15,8 @@
 #include "services/cli/ops/base/error.h"
 #include "services/cli/ops/base/target.h"
 
-/* Checks the payload `grant`, which `signer` is to sign. *ret_amendment is the payload of the
- * amendment that sets the limit, as a new reference. */
+/* Checks the JSON payload `grant`, which the public key `signer` is to sign, with the ttl limit
+ * `limit_ms`. On success, *ret_amendment is the payload of the amendment, as a new reference. */
 enum apm_err ttl_check_grant(const struct target *target, uint64_t limit_ms, const uint8_t *signer,
                              const json_t *grant, json_t **ret_amendment,
                              struct command_error *ret_error);
