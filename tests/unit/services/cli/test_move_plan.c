@@ -111,20 +111,16 @@ START_TEST(overlapping_prefixes_become_ranges_in_order)
 {
     static const char *const prefixes[] = {"/b/x", "/a", "/b/", "/a", "/b", ""};
     static struct move_scope scope;
-    struct invocation invocation = {.n_repeats = 5};
+    struct word_list given = {prefixes, 5};
     struct command_error error = {0};
 
-    for (size_t i = 0; i < N_ELEMENTS(prefixes); i++) {
-        invocation.repeats[i].option = OPTION_prefix;
-        invocation.repeats[i].value = prefixes[i];
-    }
-    ck_assert_int_eq(move_scope_parse(&invocation, &scope, &error), APM_OK);
+    ck_assert_int_eq(move_scope_parse(given, &scope, &error), APM_OK);
     ck_assert(scope.n == 2 && !scope.is_whole);
     ck_assert_mem_eq(scope.ranges[1].from, "/b", 2);
     ck_assert_mem_eq(scope.ranges[1].end, "/c", 2);
     ck_assert(move_scope_has(&scope, log_text("/a/1")) && !move_scope_has(&scope, log_text("/")));
-    invocation.n_repeats++;
-    ck_assert_int_eq(move_scope_parse(&invocation, &scope, &error), APM_OK);
+    given.n++;
+    ck_assert_int_eq(move_scope_parse(given, &scope, &error), APM_OK);
     ck_assert(scope.n == 1 && scope.is_whole && scope.ranges[0].size == 1);
     ck_assert(scope.ranges[0].from[0] == 0 && scope.ranges[0].end[0] == 0);
 }
