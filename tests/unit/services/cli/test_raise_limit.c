@@ -5,30 +5,28 @@
 
 static const struct row {
     const char *assignment;
-    int rules, actors_max;
+    int actors_max;
     enum apm_err err;
     const char *said; /* in the message or the note; nullptr: there is no note */
 } rows[] = {
-    {"leases_max=4194304", 3, 4096, APM_OK, nullptr},
-    {"leases_max=65536", 3, 4096, APM_OK, nullptr},
-    {"leases_max=4194305", 3, 4096, APM_ERR_USAGE, "at most 4194304"},
-    {"actors_max=99999999999", 3, 4096, APM_ERR_USAGE, "at most 1048576"},
-    {"leases_max=1,000,000", 3, 4096, APM_ERR_USAGE, "plain digits"},
-    {"leases_max=", 3, 4096, APM_ERR_USAGE, "plain digits"},
-    {"leases_max=65535", 3, 4096, APM_ERR_REJECTED, "is 65536, and can only be raised"},
-    {"leases_max=100000", 2, 4096, APM_ERR_REJECTED, "from version 3 of the rules"},
-    {"actors_max=16384", 3, 4096, APM_OK, nullptr},
-    {"actors_max=100000", 3, 4096, APM_OK, "set-parameter capabilities_max=100000"},
-    {"capabilities_max=100000", 3, 4096, APM_OK, "set-parameter actors_max=100000"},
-    {"capabilities_max=400000", 3, 100000, APM_OK, nullptr},
+    {"leases_max=4194304", 4096, APM_OK, nullptr},
+    {"leases_max=65536", 4096, APM_OK, nullptr},
+    {"leases_max=4194305", 4096, APM_ERR_USAGE, "at most 4194304"},
+    {"actors_max=99999999999", 4096, APM_ERR_USAGE, "at most 1048576"},
+    {"leases_max=1,000,000", 4096, APM_ERR_USAGE, "plain digits"},
+    {"leases_max=", 4096, APM_ERR_USAGE, "plain digits"},
+    {"leases_max=65535", 4096, APM_ERR_REJECTED, "is 65536, and can only be raised"},
+    {"actors_max=16384", 4096, APM_OK, nullptr},
+    {"actors_max=100000", 4096, APM_OK, "set-parameter capabilities_max=100000"},
+    {"capabilities_max=100000", 4096, APM_OK, "set-parameter actors_max=100000"},
+    {"capabilities_max=400000", 100000, APM_OK, nullptr},
 };
 
 START_TEST(an_assignment_gets_its_answer)
 {
     const struct row *row = &rows[_i];
-    json_t *body =
-        json_pack("{s:{s:i, s:i, s:i, s:i}}", "parameters", "rules_version", row->rules,
-                  "leases_max", 65536, "capabilities_max", 16384, "actors_max", row->actors_max);
+    json_t *body = json_pack("{s:{s:i, s:i, s:i}}", "parameters", "leases_max", 65536,
+                             "capabilities_max", 16384, "actors_max", row->actors_max);
     struct command_error error = {0};
     struct limit_choice choice;
     char note[RAISE_NOTE_BYTES] = "";
