@@ -99,7 +99,7 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
 
 /* X(name, the version of the rules that it needs, weight) */
 #define WORKLOADS(X)                                                                               \
-    X(hold_lease, 1, 4)                                                                            \
+    X(hold_lease, 3, 4)                                                                            \
     X(acquire_lease, 1, 2)                                                                         \
     X(renew_with_grace, 4, 2)                                                                      \
     X(write_objects, 3, 3)                                                                         \
