@@ -39,7 +39,9 @@ wait_until 30 "version 7 is in force" status_has n1 rules_version 7
 
 expect 0 apm2 namespace export --json
 shows '.members | keys == ["acme", "bolt", "old"]'
-jq 'del(.members.old, (.shared[] | select(.all)))' out >kernel.yaml
+# The policy stays the former operator's, so a member reads it only with a grant.
+jq 'del(.members.old, (.shared[] | select(.all))) |
+    .readers = [{prefix: "deploy/", members: ["acme"]}]' out >kernel.yaml
 must apm2 namespace plan kernel.yaml
 says 'this is a preview'
 expect 1 apm2 namespace plan kernel.yaml --output early.json
@@ -55,9 +57,7 @@ shows '[.ending_capabilities[].id] == ["old", "gift"] and .ending_leases == []'
 shows '[.left_over_leases[].resource] | sort == ["locks/old", "locks/root"]'
 shows 'any(.warnings[]; test("shared by acme .* and bolt"))'
 must apm2 governance submit first.json
-# Members cannot read the operator's former policy, so the node's host makes this plan.
-expect 0 apm2 namespace plan kernel.yaml --json
-shows '.changes == []'
+assert_settled acme
 expect 77 apm2 lease issue locks/more --holder root --ttl 1h
 expect 1 take bolt locks/root
 joint_apply kernel --release-leases --end-capability bolt-worker
