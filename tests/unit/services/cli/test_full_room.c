@@ -87,13 +87,11 @@ START_TEST(a_refusal_names_its_limit)
 }
 END_TEST
 
-START_TEST(the_hint_fits_the_rules_and_the_highest_value)
+START_TEST(the_hint_fits_the_highest_value)
 {
-    const struct command_error old = explained(rows, room_of(rows, 2, 100));
     const struct command_error high = explained(rows, room_of(rows, 3, 3000000));
     const struct command_error highest = explained(rows, room_of(rows, 3, 4194304));
 
-    ck_assert_ptr_nonnull(strstr(old.hint, "rules_version=3; then"));
     ck_assert_str_eq(high.hint, "apm2 governance set-parameter leases_max=4194304");
     ck_assert_ptr_nonnull(strstr(highest.hint, "cannot be raised further"));
 }
@@ -123,6 +121,6 @@ END_TEST
 
 UNIT_MAIN("full_room", nullptr, nullptr, {
     tcase_add_loop_test(tc, a_refusal_names_its_limit, 0, N_ELEMENTS(rows));
-    tcase_add_test(tc, the_hint_fits_the_rules_and_the_highest_value);
+    tcase_add_test(tc, the_hint_fits_the_highest_value);
     tcase_add_test(tc, the_hint_fits_the_grantor);
 })

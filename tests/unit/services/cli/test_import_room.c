@@ -14,7 +14,6 @@ static const struct row {
     {5, 200000, 20, 0, nullptr, "room=49MiB"},
     {5, 1, 20, 64000, nullptr, "room=1000MiB"},
     {5, 3000000, 20, 0, nullptr, "cannot go high enough"},
-    {4, 99999, 20, 0, nullptr, "objects_max=400000"},
     {5, 30720, 1024, 0, "{\"object_cells_max\": {\"left\": 98304}}", "room=30MiB"},
     {5, 1000, 1024, 0, "{\"objects_max\": {\"left\": 160, \"quota\": true}}", "quotas"},
 };

@@ -135,7 +135,7 @@ static const struct bad {
     {"{\"type\":\"LeaseIssued\",\"payload\":{\"resource\":\"a\"}}\n", "line 1"},
     {"{\"type\":\"LeaseExpired\",\"payload\":{\"resource\":\"a\"}}\n", "line 1"},
     {"[[]]\n", "line 1"},
-    {"[" LEASE("a") "," LEASE("b"), "no closing"},
+    {"[" LEASE("a") "," LEASE("b"), "']' expected near end of file"},
     {"[]\n", "no events"},
     {"\n\n", "no events"},
     {"", "no events"},

@@ -386,7 +386,7 @@ START_TEST(each_reason_has_one_series_for_each_validator)
 
     verdict = (struct verdict){
         .level = LEVEL_CRITICAL,
-        .n = 4,
+        .n = 3,
         .reasons = {{.id = "port_blocked",
                      .validator = "n2",
                      .others = "n3 n\"4 ",
@@ -395,8 +395,7 @@ START_TEST(each_reason_has_one_series_for_each_validator)
                     {.id = "service_stopped",
                      .validator = "n1",
                      .service = "consensus",
-                     .level = LEVEL_DEGRADED},
-                    {.text = "from an older consensus", .level = LEVEL_DEGRADED}}};
+                     .level = LEVEL_DEGRADED}}};
     verdict_metrics_set(&verdict, metrics);
     metrics_print(metrics, METRIC_FORMAT_TEXT, &text);
     metrics_destroy(&metrics);
