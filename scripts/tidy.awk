@@ -120,7 +120,10 @@ function check_static(text) {
     if (FILENAME == "common/platform/signature/sig_check.c")
         return
     # A process has one environment, one set of inherited pipes and one ssh-agent.
-    if (FILENAME ~ /\/(keys\/(ssh_agent|key_source)|line\/say|cluster\/session(_key)?|base\/listener)\.c$/)
+    if (FILENAME ~ /\/keys\/(ssh_agent|key_source)\.c$/)
+        return
+    # One run of the command has one user and one session.
+    if (FILENAME ~ /\/(line\/say|base\/listener|cluster\/session(_key)?)\.c$/)
         return
     # A process has one supervisor, which has to hear it when no descriptor is free.
     if (FILENAME == "common/platform/os/supervisor.c")

@@ -13,7 +13,7 @@
 /* The caller sets the first three, and zeroes the rest. Pointers are borrowed. */
 struct reading {
     const struct target *target;
-    struct request request;     /* a question to another service is always one node's word */
+    struct request request; /* a question to another service is always one node's word */
     bool is_shown; /* it is the command's output, so --key decides what it has, also with --node */
 
     bool has_begun;

@@ -65,7 +65,9 @@ static bool learn_type(struct intake *intake, struct span event, struct apm2_err
     const struct submit_input *input = intake->input;
     char *text = apm2_event_needs_type(input->chain, (const char *)event.data, event.size);
     json_t *args = text != nullptr ? json_loads(text, 0, nullptr) : nullptr;
-    json_t *body = args != nullptr ? read_answer(input->target, "definitions", json_incref(args), intake->error) : nullptr;
+    json_t *body = args != nullptr
+                       ? read_answer(input->target, "definitions", json_incref(args), intake->error)
+                       : nullptr;
     bool is_learnt = false;
 
     if (body != nullptr) {
