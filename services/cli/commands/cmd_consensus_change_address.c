@@ -9,6 +9,7 @@ static void report(const struct card *card)
     if (!card_ports_eq(ports, card_ports_default()))
         (void)printf("its ports are %u for consensus, %u for anti-entropy and %u for clients\n",
                      ports.consensus, ports.anti_entropy, ports.clients);
+    (void)fflush(stdout);
 }
 
 int cmd_consensus_change_address(const struct invocation *invocation)
@@ -22,8 +23,8 @@ int cmd_consensus_change_address(const struct invocation *invocation)
         return say_usage(invocation, "--card-only tells no other validator: leave out %s",
                          others.list[0]);
     const enum apm_err err = is_card_only ? move_card_only(&invocation->target, &card, &error)
-                                          : move_node(&invocation->target, others, &card, &error);
-    if (err == APM_OK || (!is_card_only && card.id[0] != 0))
+                                          : move_node(&invocation->target, others, report, &error);
+    if (err == APM_OK && is_card_only)
         report(&card);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }

@@ -203,8 +203,8 @@ enum apm_err move_card_only(const struct target *target, struct card *ret_card,
     return err;
 }
 
-enum apm_err move_node(const struct target *target, struct word_list others, struct card *ret_card,
-                       struct command_error *ret_error)
+enum apm_err move_node(const struct target *target, struct word_list others,
+                       void (*has_moved)(const struct card *card), struct command_error *ret_error)
 {
     struct move *move = mem_new(1, sizeof(*move));
 
@@ -216,7 +216,7 @@ enum apm_err move_node(const struct target *target, struct word_list others, str
     if (err == APM_OK)
         err = take_up_restart(&move->cluster, move->node.name, ret_error);
     if (err == APM_OK)
-        *ret_card = move->card;
+        has_moved(&move->card);
     for (uint32_t i = 0; err == APM_OK && i < move->n_others; i++)
         err = tell(move, &move->others[i], ret_error);
     if (err == APM_OK) {

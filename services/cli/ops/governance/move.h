@@ -11,9 +11,10 @@
 #include "services/cli/ops/base/target.h"
 
 /* For the node whose settings have the new address. `others` has ID=HOST of those that have moved,
- * too. The card is returned once the node has it, also if another one cannot be told. */
+ * too. `has_moved` is called once the node has its card, before the wait for the others. */
 [[nodiscard]] enum apm_err move_node(const struct target *target, struct word_list others,
-                                     struct card *ret_card, struct command_error *ret_error);
+                                     void (*has_moved)(const struct card *card),
+                                     struct command_error *ret_error);
 
 /* Makes the card agree with the settings. Needs neither genesis nor a running node. */
 [[nodiscard]] enum apm_err move_card_only(const struct target *target, struct card *ret_card,
