@@ -36,7 +36,9 @@ class Commands(tenancy.Tenancy):
         other.put("b/1", "Log", file=bytes(50_000), copies=4)
         command("key", "name", "b.pem", "Bea")
         expected = [("a2", "a", 3, 6), ("a", "a", 2, 6), ("a3", "a3", 1, 6), ("b", "b", 5, 5)]
-        for reader in ["--node=n2"], [REMOTE, "--key=b.pem"]:
+        self.grant("auditor")
+        self.assertEqual(run("observe", "usage", REMOTE, "--key=b.pem").returncode, 77)
+        for reader in ["--node=n2"], [REMOTE, "--key=auditor.pem"]:
             self.assertEqual(
                 [
                     (row["key"], row["origin"], row["bytes"] // 10**4, row["tenant_bytes"] // 10**4)
