@@ -1,10 +1,16 @@
 /* Counts the witnesses of each report in a joint namespace, and gives merge.c the verdict on each
  * copy. witness.h describes a report's states.
  *
- * A report's row in RANGE_REPORT lists the hash64 of all its carriers in `seen`. Its `value` is the
- * first claim, or later the confirmed one, and `count` has a bit for each carrier that has made
- * that claim. Each other claim is counted in a row of the same form, whose key is extended by the
- * claim's hash. `total` holds the flags below. */
+ * All rows of the state share one struct (entry.h). A report's row in RANGE_REPORT holds no
+ * observation, so it gives these fields other meanings:
+ *
+ *   seen    the hash64 of each of the report's carriers
+ *   value   the first claim, or later the confirmed one
+ *   count   a bitmask: bit i is set if carrier i of `seen` has made that claim
+ *   total   a bitmask of enum report_flag
+ *
+ * Each other claim is counted in a row of the same form, whose key is extended by the claim's
+ * hash. */
 #include "common/pure/observe/witness.h"
 
 #include "common/pure/base/hash.h"
@@ -14,6 +20,8 @@
 
 /* A row's `count` has one bit for each carrier. */
 constexpr unsigned CARRIERS_MAX = 64;
+/* A `writer` that names no client. It only has to differ from 0, which means a node's own write. */
+constexpr uint64_t SOME_CLIENT = 1;
 
 enum report_flag {
     FLAG_CONFIRMED = 1,
@@ -62,12 +70,13 @@ static struct wire_state_entry new_row(const struct report_copy *copy)
                                      .stamp = copy->carried->report.stamp};
 }
 
-/* Adds the signing key and the claim to the row, so that it is charged to the report's author as
- * well as to the carrier. The claim must be confirmed, or this node's own. */
+/* Makes the report's author pay for the row, as well as the carrier. The paying claim is stored in
+ * `place`, where entry_claim_hash64 finds it, provided that the row has a `writer`. The claim must
+ * be confirmed, or this node's own. */
 static void charge_author(struct wire_state_entry *row, const struct report_copy *copy)
 {
     row->actor = span_of(copy->carried->report.actor.b, sizeof(struct key));
-    row->writer = 1; /* marks a report's entry, whose `place` is read as a claim's hash64 */
+    row->writer = SOME_CLIENT;
     row->place = claim_hash64(copy->claim);
 }
 
@@ -170,19 +179,29 @@ static struct hash find_amounts_id(struct merge *merge, const struct report_copy
 
 /* ---- reports that may have been forgotten ---- */
 
-static bool is_beyond_memory(const struct merge *merge, uint64_t stamp)
+/* True if the report has only last values and running totals, which replace what is stored. The
+ * summary's `accumulates` covers all other items: amounts, but also removals, members of sets and
+ * first values. */
+static bool only_replaces(const struct carried *carried)
+{
+    return !carried->summary.accumulates;
+}
+
+/* True if a report with this stamp is so old that its row may have been dropped early. */
+static bool may_be_forgotten(const struct merge *merge, uint64_t stamp)
 {
     return feed_hlc_ms(stamp) + WITNESS_MEMORY_MS < merge->now_ms;
 }
 
 bool witness_is_outdated(const struct merge *merge, const struct wire_state_entry *row)
 {
-    return has_flag(row, FLAG_ONLY_REPLACES) && is_beyond_memory(merge, row->stamp);
+    return has_flag(row, FLAG_ONLY_REPLACES) && may_be_forgotten(merge, row->stamp);
 }
 
 /* True for an old report that cannot change any value, because each of its items has a stored value
- * with at least that stamp and total. It may be a replay of a report whose row has expired, so it
- * is neither kept for endorsement nor put on the late list. The first pass only prefetches. */
+ * with at least that stamp and running total. (These rows are observations, so `total` is a number
+ * here.) It may be a replay of a report whose row has expired, so it is neither kept for
+ * endorsement nor put on the late list. The first pass only prefetches. */
 static bool is_superseded(struct merge *merge, const struct report_copy *copy)
 {
     const struct wire_signed_report *report = &copy->carried->report;
@@ -190,7 +209,7 @@ static bool is_superseded(struct merge *merge, const struct report_copy *copy)
     struct wire_author_claim claim;
     struct wire_reported item;
 
-    if (copy->carried->summary.accumulates || !is_beyond_memory(merge, report->stamp) ||
+    if (!only_replaces(copy->carried) || !may_be_forgotten(merge, report->stamp) ||
         !claim_decode(copy->claim, &claim))
         return false;
     merge->budget -= report->items.n;
@@ -230,7 +249,8 @@ void witness_prefetch(const struct merge *merge, const struct report_copy *copy)
     }
 }
 
-/* Handles a copy of a report that is not confirmed yet. The copy confirms the report or waits. */
+/* Handles a copy of a report that is not confirmed yet. If it brings the last missing witness, the
+ * result is COPY_CONFIRMS, and merge.c merges the items. Otherwise the copy waits. */
 static enum copy_effect take_unconfirmed(struct merge *merge, struct tally *tally,
                                          const struct report_copy *copy)
 {
@@ -255,23 +275,26 @@ static enum copy_effect take_unconfirmed(struct merge *merge, struct tally *tall
 struct copy_verdict witness_take(struct merge *merge, const struct report_copy *copy)
 {
     const struct wire_signed_report *report = &copy->carried->report;
-    /* The initial value stays if the report is confirmed but was not completely merged, so that an
-     * interrupted merge starts again. */
-    enum copy_effect effect = COPY_CONFIRMS;
+    /* After each anchor, pending_show_own merges this node's waiting copies into the live state
+     * again. They come from stored rows and not from a feed, so they add no witness. */
+    const bool is_shown_again = copy->carried->is_from_state;
+    enum copy_effect effect;
     UNCLEARED struct tally tally;
 
     key_of_report(&tally.key, report->stamp, &copy->carried->id);
-    const bool is_known = merge_get(merge, &tally.key, &tally.row) || copy->carried->is_from_state;
+    const bool is_known = merge_get(merge, &tally.key, &tally.row) || is_shown_again;
     if (!is_known && !space_set_has(&merge->joint, report->space))
-        effect = COPY_COUNTS;
+        effect = COPY_COUNTS; /* no longer joint, so the items are merged without witnesses */
     else if (feed_hlc_ms(report->stamp) < merge->horizon_ms)
         effect = COPY_IS_LATE;
-    else if (copy->carried->is_from_state)
+    else if (is_shown_again)
         effect = COPY_IS_SHOWN;
     else if (!has_flag(&tally.row, FLAG_CONFIRMED))
         effect = take_unconfirmed(merge, &tally, copy);
     else if (has_flag(&tally.row, FLAG_MERGED) || !span_eq(tally.row.value, copy->claim))
         effect = COPY_IS_SKIPPED;
+    else
+        effect = COPY_CONFIRMS; /* an earlier copy confirmed it, but its merge did not finish */
     if (effect != COPY_CONFIRMS && effect != COPY_IS_SHOWN)
         return (struct copy_verdict){.effect = effect};
     return (struct copy_verdict){effect, has_flag(&tally.row, FLAG_SHOWN),
@@ -290,7 +313,7 @@ void witness_finish(const struct merge *merge, const struct carried *carried,
     if (effect == COPY_IS_SHOWN)
         row.total |= FLAG_SHOWN;
     else
-        row.total |= FLAG_MERGED | (carried->summary.accumulates ? 0u : FLAG_ONLY_REPLACES);
+        row.total |= FLAG_MERGED | (only_replaces(carried) ? FLAG_ONLY_REPLACES : 0u);
     merge_put(merge, &key, &row);
 }
 

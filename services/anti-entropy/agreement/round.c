@@ -1,5 +1,14 @@
 /* Decides this node's next action in the round for an anchor, both as a signer of other nodes'
- * proposals and as a proposer. round.h describes the states. */
+ * proposals and as a proposer. round.h describes the states.
+ *
+ * A draft can take seconds, so most waits grow with one of these durations:
+ *
+ *   measured    view->draft_ms            this node's latest draft, even one of this round
+ *               round->last_draft_ms      `draft_ms` as it was when this round began
+ *               round->earlier_draft_ms   `draft_ms` as it was when the previous round began
+ *   predicted   view->next_draft_ms       the next draft; it grows as records arrive
+ *               progress.estimate_ms      `next_draft_ms`, capped, and frozen when the turns begin
+ */
 #include "services/anti-entropy/agreement/round.h"
 
 #include "common/pure/base/must.h"
@@ -13,8 +22,9 @@ constexpr unsigned PRESENT_MS = 4000;
 constexpr unsigned GATHER_MS = 300;
 /* Once a quorum has voted but signatures are still missing, the others get this long. */
 constexpr unsigned UNANIMITY_MS = 1500;
-/* The time for collecting votes, not counting the time for drafts. */
+/* The time for collecting votes, to which the time for VOTES_DRAFTS drafts is added. */
 constexpr unsigned VOTES_MS = 10000;
+constexpr unsigned VOTES_DRAFTS = 4;
 /* A signed proposal is submitted every SUBMIT_MS. The proposer gives up if consensus has not put it
  * into the ledger after ORDERING_MS. */
 constexpr unsigned SUBMIT_MS = 5000;
@@ -26,9 +36,9 @@ constexpr unsigned ESTIMATE_MAX_MS = 20000;
 constexpr unsigned GAP_MIN_MS = 1000;
 /* The shortest pause between two judgements of one peer's proposals. */
 constexpr unsigned JUDGE_AGAIN_MS = 20;
-/* After judging a proposal, or failing with its own, a node waits DUTY times as long as the work
- * took before it repeats that work. The wait for votes allows for DUTY drafts too. */
-constexpr unsigned DUTY = 4;
+/* After judging a proposal, or failing with its own, a node rests REST_FACTOR times as long as the
+ * work took before it repeats that work. */
+constexpr unsigned REST_FACTOR = 4;
 
 /* Returns how long one draft is expected to take on any validator: as long as this node's latest
  * draft, or as its estimate for the next one if that is longer. */
@@ -38,9 +48,9 @@ static uint64_t expected_draft_ms(const struct anchor_round *round, const struct
 }
 
 /* Returns the pause between the last anchor and the next round. The pause includes twice the
- * duration of the last draft, so that a series of slow anchors leaves time for other work. One slow
- * draft among fast ones should not cause a long pause, so that duration is capped at the longer of
- * its neighbours: the draft before it, and the estimate for the next one. */
+ * duration of the last draft, so that a series of slow anchors leaves time for other work. But the
+ * last draft counts in full only if the draft before it was as slow, or the next is predicted to
+ * be. For example, drafts of 1 s and then 9 s, with 2 s predicted, add 2 * 2 s. */
 static uint64_t pause_ms(const struct anchor_round *round, const struct anchor_view *view)
 {
     return GAP_MIN_MS +
@@ -122,7 +132,9 @@ void round_judged(struct anchor_round *round, const struct anchor_view *view, ui
 {
     const uint64_t bit = UINT64_C(1) << peer;
 
-    round->peers[peer].judge_ms = view->now_ms + JUDGE_AGAIN_MS + DUTY * took_ms;
+    round->peers[peer].judge_ms = view->now_ms + JUDGE_AGAIN_MS + REST_FACTOR * took_ms;
+    /* ANCHOR_EARLY means that this node still waits for records that the proposal names. The
+     * proposal then stays, to be judged again. */
     if (verdict != ANCHOR_EARLY)
         round->peers[peer].proposed_number = 0;
     if (verdict != ANCHOR_GOOD || (round->progress.signed_for & bit) != 0)
@@ -138,7 +150,8 @@ static uint32_t n_needed(const struct round_attempt *attempt, const struct ancho
     return attempt->proposal.is_unanimous ? view->n : quorum_size(view->n);
 }
 
-static bool is_signed(const struct round_attempt *attempt, const struct anchor_view *view)
+static bool has_enough_signatures(const struct round_attempt *attempt,
+                                  const struct anchor_view *view)
 {
     return attempt->signatures.n >= n_needed(attempt, view);
 }
@@ -151,7 +164,7 @@ void round_take_vote(struct anchor_round *round, const struct anchor_view *view,
     const uint64_t bit = UINT64_C(1) << from;
 
     if (!attempt->proposal.is_made || !hash_eq(&vote->content, &attempt->proposal.content) ||
-        (attempt->voted & bit) != 0 || is_signed(attempt, view))
+        (attempt->voted & bit) != 0 || has_enough_signatures(attempt, view))
         return;
     attempt->voted |= bit;
     if (vote->signature.size == sizeof(*approval) && key_eq(&approval->key, &view->signers[from]) &&
@@ -160,9 +173,10 @@ void round_take_vote(struct anchor_round *round, const struct anchor_view *view,
     else
         attempt->blamed[attempt->n_refusals++] = vote->author;
     /* Move the deadline. With enough signatures, wait for the ledger. With too many refusals to
-     * succeed, give up now. When a quorum has voted, wait only briefly for the rest; a refusal
-     * suggests that they too may be waiting for missing records. */
-    if (is_signed(attempt, view))
+     * succeed, give up now. When a quorum has voted, wait only briefly for the rest. After a
+     * refusal, wait longer: the refuser may have lacked records, and a validator that lacks them
+     * too votes only after waiting RECORDS_WAIT_MS for them. */
+    if (has_enough_signatures(attempt, view))
         attempt->end_ms = view->now_ms + ORDERING_MS;
     else if (attempt->n_refusals > view->n - n_needed(attempt, view))
         attempt->end_ms = view->now_ms;
@@ -185,15 +199,15 @@ static void give_up(struct anchor_round *round, const struct anchor_view *view)
         return;
     if (attempt->n_refusals > 0)
         blame_add(&round->blame, attempt->blamed[rotation % attempt->n_refusals]);
-    round->progress.propose_ms = view->now_ms + PROPOSER_TURN_MS + DUTY * view->draft_ms;
+    round->progress.propose_ms = view->now_ms + PROPOSER_TURN_MS + REST_FACTOR * view->draft_ms;
 }
 
 void round_proposed(struct anchor_round *round, const struct anchor_view *view,
                     const struct own_proposal *proposal)
 {
-    round->attempt = (struct round_attempt){.proposal = *proposal,
-                                            .end_ms = view->now_ms + VOTES_MS +
-                                                      DUTY * expected_draft_ms(round, view)};
+    round->attempt = (struct round_attempt){
+        .proposal = *proposal,
+        .end_ms = view->now_ms + VOTES_MS + VOTES_DRAFTS * expected_draft_ms(round, view)};
     if (proposal->is_made)
         return;
     blame_add(&round->blame, proposal->author);
@@ -222,7 +236,7 @@ static struct round_action act_as_proposer(struct anchor_round *round,
     } else if (view->now_ms >= attempt->end_ms ||
                attempt->proposal.is_sealed != view->needs_sealed_cuts) {
         give_up(round, view);
-    } else if (is_signed(attempt, view) && view->now_ms >= attempt->submit_ms) {
+    } else if (has_enough_signatures(attempt, view) && view->now_ms >= attempt->submit_ms) {
         attempt->submit_ms = view->now_ms + SUBMIT_MS;
         return (struct round_action){.kind = ROUND_SUBMIT};
     }
@@ -256,6 +270,8 @@ struct round_action round_next(struct anchor_round *round, const struct anchor_v
     const bool is_called = progress->has_begun || is_needed || n_present > 1;
     const bool is_pausing =
         !progress->has_begun && view->now_ms < view->adopted_ms + pause_ms(round, view);
+    /* The view is not current while this node is still catching up with the newest anchor, or has
+     * no fresh news of the ledger. It then has no base for a draft. */
     if (!is_called || !view->is_current || is_pausing)
         return (struct round_action){.kind = ROUND_WAIT};
     progress->has_begun = true;

@@ -29,6 +29,7 @@ void discovery_ask(struct discovery *discovery, struct apm2_cluster *cluster,
                    const struct card *card)
 {
     discovery->asked_ms = io_now_ms();
+    /* Without `is_observed`, io_status would not report the state that has_finished reads. */
     if (!client_open_at(cluster, card, (struct client_options){.is_observed = true},
                         &discovery->client, nullptr))
         end(discovery);
@@ -47,13 +48,14 @@ static void take_greeting(struct discovery *discovery, struct apm2_cluster *clus
     struct card *target = &discovery->target;
     struct curve_key *key = &target->services[CARD_CONSENSUS].curve;
 
-    discovery->finding = DISCOVERY_NOTHING;
+    discovery->finding = DISCOVERY_NOTHING; /* no mismatch to report, even if no greeting came */
     if (greeting != nullptr && !hash_eq(&greeting->chain, &cluster->genesis->chain))
         discovery->finding = DISCOVERY_OTHER_CLUSTER;
     else if (greeting != nullptr && !curve_key_eq(&greeting->curve, key))
         discovery->finding = DISCOVERY_OTHER_KEYS;
-    if (greeting == nullptr || discovery->finding == DISCOVERY_OTHER_CLUSTER ||
-        (discovery->finding == DISCOVERY_NOTHING && greeting->client_port == target->client_port)) {
+    const bool matches_card = greeting != nullptr && discovery->finding == DISCOVERY_NOTHING &&
+                              greeting->client_port == target->client_port;
+    if (greeting == nullptr || discovery->finding == DISCOVERY_OTHER_CLUSTER || matches_card) {
         end(discovery);
         return;
     }
@@ -63,20 +65,23 @@ static void take_greeting(struct discovery *discovery, struct apm2_cluster *clus
 }
 
 /* Reads from the node, and sends the next poll if one is due. apm2_client_next passes the answers
- * to the cluster handle. Returns true if the node has answered in full, the connection has failed,
- * or the time is up. It also returns true if the node has sent anything else: either a reply to no
- * request, or a frame that has reset `unanswered_ms` without answering the poll. */
+ * to the cluster handle, and returns true only for other replies. This function returns true if the
+ * node has answered in full or has sent anything but an answer, if the connection has failed, or if
+ * the time is up. */
 static bool has_finished(struct discovery *discovery)
 {
     const struct validator_poll *poll = client_validator_poll(discovery->client);
     struct apm2_reply unasked;
 
+    /* Sending the poll sets `unanswered_ms`, and any frame from the node clears it. So if it is 0
+     * while the poll awaits its answer, the node has sent something else. */
     if (apm2_client_next(discovery->client, &unasked) || !validator_poll_is_open(poll) ||
         (poll->awaits_answer && client_traffic(discovery->client)->unanswered_ms == 0))
         return true;
     const struct connection_status status = io_status(client_socket(discovery->client));
     if (status.state == CONNECTION_UP)
-        client_follow(discovery->client);
+        client_follow(discovery->client); /* sends the validator poll, if it is due */
+    /* REFUSED: TCP could not connect. REJECTED: the node hung up during the handshake. */
     return status.state == CONNECTION_REFUSED || status.state == CONNECTION_REJECTED ||
            io_now_ms() >= discovery->asked_ms +
                               min_u64(ASK_MS + ASK_ROUND_TRIPS * status.round_trip_ms, ASK_MAX_MS);
@@ -94,6 +99,8 @@ void discovery_turn(struct discovery *discovery, struct apm2_cluster *cluster)
 
 void discovery_release(struct discovery *discovery, const struct apm2_cluster *cluster)
 {
+    /* In a forked child, the thread that fetches the greeting has stayed with the parent, so the
+     * child must leave the fetch alone. */
     if (!cluster_is_inherited(cluster))
         io_greeting_end(&discovery->greeting);
     apm2_client_close(&discovery->client);

@@ -21,8 +21,9 @@ void validator_poll_note_asked(struct validator_poll *poll, uint32_t n_validator
 }
 
 /* An update may arrive before the answer, and cannot be told apart from a short answer. So the
- * first message after a query counts as the answer and later ones as updates, but any one of them
- * may be long. */
+ * first message after a query counts as the answer and later ones as updates. The real answer may
+ * be among the later ones, so each query allows one message that is too long for an update, in any
+ * position. */
 bool validator_poll_admit(struct validator_poll *poll, size_t size)
 {
     const bool is_long = size > VALIDATOR_POLL_UPDATE_BYTES_MAX;

@@ -1,8 +1,8 @@
-/* The step of a plan that deals with objects. A type can reserve a step for the object's
- * creator, such as withdrawing a request. An object is *stranded* if it waits for such a step
- * and no key can take it after the plan. This file finds those objects, and the others that
- * expelled members have left. It deletes them with --release-objects, and also those that
- * --end-object names. */
+/* The part of planning that deals with objects. A type can reserve a step of its state machine for
+ * the object's creator, such as withdrawing a request. An object is *stranded* if it waits for such
+ * a step and no key can take it after the plan. This file finds those objects, and the others that
+ * expelled members have *left behind*. With --release-objects it deletes both kinds. It also
+ * deletes the objects that --end-object names. */
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
@@ -15,8 +15,9 @@
 constexpr unsigned OBJECTS_OF_ACT_MAX = 64;
 constexpr unsigned OBJECTS_RELEASED_MAX = 1000;
 
-/* Returns a new set of the keys, in hex, that hold a capability after the plan. With --lost, a
- * member's branches move to its new key, so they do not count for the old one. */
+/* Returns a new set of the keys, in hex, that hold a capability after the plan. `--lost MEMBER`
+ * says that the member has lost its key and has a new one in the file. Its branches (depth 1) then
+ * move to the new key, so they do not count for the old one, while its workers keep theirs. */
 static json_t *remaining_keys(const struct plan *plan)
 {
     json_t *keys = json_object();
@@ -67,9 +68,12 @@ static void add_act(struct plan *plan, struct object_edits *edits)
 }
 
 /* An object may change while the plan is being signed, so each deletion follows a comparison that
- * skips it on failure (`skip = 1`). A stranded object, or one that --end-object names, is deleted
- * unless it has been deleted and created again. Any other object may be in use by the remaining
- * members, so it is deleted only if its revision is unchanged. */
+ * skips it on failure (`skip = 1`). Normally the object's revision must be unchanged, because the
+ * remaining members may be using it.
+ *
+ * Changes are ignored if --end-object names the object, or if it awaits its creator and belongs to
+ * no member in the file. The comparison then checks only the revision of its creation, which spares
+ * a new object of the same name. */
 static void delete_objects(struct plan *plan)
 {
     struct object_edits *edits = mem_new(1, sizeof(*edits));
@@ -110,8 +114,9 @@ static bool end_named(struct plan *plan, const char *name)
 }
 
 /* Sets the fate of each object that is stranded or left behind. With --release-objects, the first
- * OBJECTS_RELEASED_MAX of them are deleted. All others are reported as stranded. */
-static void find_stranded(struct plan *plan)
+ * OBJECTS_RELEASED_MAX of them are deleted. The rest get OBJECT_IS_STRANDED, which thus also marks
+ * a left-behind object that has to wait for the next plan. */
+static void set_fates(struct plan *plan)
 {
     json_t *remaining = remaining_keys(plan);
     uint32_t n = 0;
@@ -125,6 +130,7 @@ static void find_stranded(struct plan *plan)
     if (n > OBJECTS_RELEASED_MAX)
         plan_add_text(plan->next_steps, "plan again, because one plan releases only %u objects",
                       OBJECTS_RELEASED_MAX);
+    /* This advice is printed after "expels the member NAME", to which "its" refers. */
     if (json_object_size(plan->expelled) > 0 && !plan->options->releases_objects)
         plan_add_text(plan->next_steps,
                       "its objects and types stay; a plan with --release-objects frees their room");
@@ -168,7 +174,7 @@ bool plan_objects(struct plan *plan)
 {
     const struct plan_list *named = &plan->options->objects;
 
-    find_stranded(plan);
+    set_fates(plan);
     advise_on_observations(plan);
     for (uint32_t i = 0; i < named->n; i++)
         if (!end_named(plan, named->items[i]))

@@ -26,8 +26,11 @@ static struct usage present_usage(const struct plan *plan)
 }
 
 /* Updates `usage` for the registration of `next`, and returns false if that does not fit. `present`
- * is the version that it replaces, or nullptr. A version that weighs no more than the unretired one
- * that it replaces always fits, and a retirement may weigh TYPE_RETIREMENT_BYTES more. */
+ * is the version that it replaces, or nullptr.
+ *
+ * A type is *retired* by registering a last version, under which no objects can be created. If
+ * `present` is not retired, `next` always fits if it weighs no more, or if it retires the type and
+ * weighs at most TYPE_RETIREMENT_BYTES more. */
 static bool add_version(const struct definition *present, const struct definition *next,
                         struct usage *usage)
 {
@@ -83,8 +86,8 @@ static bool check_version(struct plan *plan, const struct payload_SchemaRegister
     return has_room || refuse_version(plan, prefix, usage);
 }
 
-/* Checks the limit on key names. Only an act that names a key without a name adds to their
- * number. */
+/* Checks the limit on the number of keys that have a name. An act adds to that number only if its
+ * key has had no name so far; renaming adds nothing. */
 static bool check_names(struct plan *plan)
 {
     const struct snapshot *snapshot = plan->snapshot;

@@ -1,5 +1,8 @@
 /* Submits the events and queries behind etcd's calls for leases, and caches each caller's leases.
- * etcd_grant.h describes the operations. */
+ * etcd_grant.h describes the operations.
+ *
+ * The variable `grant` is the state of the running operation. Its `lease.id` is the ID that the
+ * client uses, and `lease.grant` is the id of the APM2 lease behind that. */
 #include "services/gateway/etcd/steps/etcd_grant.h"
 
 #include <inttypes.h>
@@ -14,9 +17,9 @@
 #include "common/pure/governance/rules.h"
 #include "common/platform/os/mem.h"
 
-/* The cache holds the grant and the TTL of recent leases, so that a renewal needs no query. It is
- * set-associative: the ID selects one of CACHE_SETS sets (a prime), and each set keeps CACHE_WAYS
- * entries, the most recently used first. */
+/* The cache holds the APM2 id and the TTL of recent leases, so that a renewal needs no query. It is
+ * set-associative: the etcd ID selects one of CACHE_SETS sets (a prime), and each set keeps
+ * CACHE_WAYS entries, the most recently used first. */
 constexpr unsigned CACHE_SETS = 8191;
 constexpr unsigned CACHE_WAYS = 8;
 
@@ -118,14 +121,16 @@ static json_t *payload_with_id(const struct etcd_grant *grant)
 /* ---- finding ---- */
 
 /* Reads one lease from the answer to the query. Returns false if `row` is nullptr, or if the lease
- * was not granted through the etcd API, which writes the TTL into `holder`. The revision of a grant
- * is its fencing token plus 1. */
+ * was not granted through the etcd API, which writes the TTL into `holder`. */
 static bool read_row(struct etcd_grant *grant, const json_t *row)
 {
     const char *id = json_string_value(json_object_get(row, "id"));
     const json_t *token = json_object_get(row, "token");
 
     grant->lease.ttl_s = etcd_term_ttl_of(json_string_value(json_object_get(row, "holder")));
+    /* Answers about leases carry the newest revision that the gateway has seen for this caller, so
+     * note the one at which this lease was issued. A ledger record's revision is always its fencing
+     * token plus 1 (object_revision in the validators' token.h). */
     etcd_memory_see(grant->request->memory,
                     token != nullptr ? (uint64_t)json_integer_value(token) + 1 : 0);
     grant->expires_ms = (uint64_t)json_integer_value(json_object_get(row, "expires_ms"));
@@ -162,7 +167,8 @@ static void on_found(void *state, struct apm2_call *call)
     }
 }
 
-/* SINCE_RECOVERY makes the query omit a lease that was granted before the last recovery. */
+/* A *recovery* restarts the whole cluster from a backup, and loses the writes after that backup
+ * (docs/backup.md). SINCE_RECOVERY makes the query omit a lease from before the last one. */
 enum age { OF_ANY_AGE, SINCE_RECOVERY };
 
 static void find(struct etcd_grant *grant, enum age age, void (*found)(struct etcd_grant *grant))
@@ -218,13 +224,14 @@ static void renew(struct etcd_grant *grant)
 static void begin_renewal(struct etcd_grant *grant)
 {
     grant->term = etcd_term_begin(grant->asked_ms, grant->lease.ttl_s);
-    if (grant->lease.is_exact)
+    if (grant->lease.is_exact) /* a margin was rejected before */
         (void)etcd_term_drop_margin(&grant->term);
     renew(grant);
 }
 
 /* The caller's lease_ttl_max may allow the client's TTL, but not the margin on top of it. If the
- * event was rejected as too long and had a margin, this drops the margin and returns true. */
+ * event was rejected as too long and had a margin, this drops the margin and returns true. It sets
+ * `is_exact`, so that later renewals ask for exactly the TTL from the start. */
 static bool may_fit_without_margin(struct etcd_grant *grant, const struct apm2_call *call)
 {
     if (etcd_call_rejection(call) != OUTCOME_LEASE_TTL_TOO_LONG)
@@ -243,10 +250,13 @@ static void give_up(struct etcd_grant *grant)
     etcd_request_fail(grant->request, &error);
 }
 
-/* Ends the operation if the receipt shows that the lease lasts long enough. Otherwise it renews the
- * lease, with the term that etcd_term_settle has adjusted, or gives up after many attempts. The
- * receipt may show a later state of the resource, with no lease or another one. The next renewal
- * then reveals whether the grant has ended. */
+/* Ends the operation if the receipt shows that the lease lasts long enough, and otherwise renews it
+ * again. etcd_term_settle makes that check, and widens the margin if it fails. If no margin is
+ * allowed, only a later block can help, and after ETCD_TERM_ROUNDS_MAX such attempts the term is
+ * *hopeless* and the request fails.
+ *
+ * The receipt may show a later state of the resource, with no lease or another one. The next
+ * renewal then reveals whether this lease has ended. */
 static void check_receipt(struct etcd_grant *grant, const struct apm2_call *call)
 {
     struct apm2_receipt receipt;
@@ -272,7 +282,8 @@ static void on_renewed(void *state, struct apm2_call *call)
     bool is_lost = outcome == OUTCOME_LEASE_LOST || outcome == OUTCOME_LEASE_NOT_HOLDER;
 
     if (is_lost && grant->is_from_cache) {
-        /* The cached grant has ended, but the same ID may have been granted again since. */
+        /* The cached APM2 lease has ended, but the etcd ID may have been used for a new one
+         * since. */
         cached(grant)->ttl_s = 0;
         grant->is_from_cache = false;
         find(grant, SINCE_RECOVERY, begin_renewal);
@@ -280,8 +291,9 @@ static void on_renewed(void *state, struct apm2_call *call)
         end(grant, false);
     } else if (outcome == OUTCOME_NO_RIGHT &&
                grant->expires_ms >= grant->asked_ms + 1000 * (uint64_t)grant->lease.ttl_s) {
-        /* The caller may not renew, but the lease already lasts long enough. Grace only gives time
-         * to renew, so it is not needed. */
+        /* The caller has no right to renew, but the lease already lasts long enough, so the
+         * operation succeeds. The lease may lack grace, but that is extra time to renew after an
+         * outage, which this caller could not use. */
         end(grant, true);
     } else if (may_fit_without_margin(grant, call)) {
         renew(grant);

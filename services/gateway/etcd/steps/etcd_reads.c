@@ -1,5 +1,9 @@
 /* Fills in the results of a plan's reads, either at once from a store in memory, or by lists from
- * the validators. */
+ * the validators.
+ *
+ * A `read` is one range that the plan wants, with its result. A `fetch` is the libapm2 call that
+ * lists that range. `reads` is this part's state for one client's `request`, and `op` is what that
+ * request asks for. */
 #include "services/gateway/etcd/steps/etcd_reads.h"
 
 #include <stdlib.h>
@@ -13,12 +17,14 @@
 constexpr unsigned SMALL_ITEMS_MAX = 16;
 constexpr unsigned SMALL_LIST_BYTES_MAX = 64u * 1024u;
 constexpr unsigned LARGE_REQUESTS_MAX = 2;
+/* A list is *long* if it may return more keys than this. */
+constexpr unsigned SHORT_LIST_KEYS_MAX = 16;
 /* How often a waiting large request checks whether it may run. */
 constexpr unsigned TURN_PAUSE_MS = 5;
-/* A request may scan this many keys, however small the mirror is. */
-constexpr unsigned ROWS_MIN = 200000;
+/* The fixed part of the limit on the keys that one request may scan. */
+constexpr unsigned SCANNED_KEYS_BASE = 200000;
 
-/* The libapm2 call for one read. It has the same index in `readings` as the read in the plan. */
+/* The fetch for one read: `readings[i]` fetches the plan's `reads[i]`. */
 struct etcd_reading {
     struct pending pending;
     struct etcd_reads *reads;
@@ -54,7 +60,7 @@ void etcd_reads_forget(struct etcd_reads *reads)
 
 size_t etcd_reads_rows_max(const struct etcd_mirror *mirror)
 {
-    return ROWS_MIN + 2 * mirror->follower.store.index.n_keys;
+    return SCANNED_KEYS_BASE + 2 * mirror->follower.store.index.n_keys;
 }
 
 /* True if the read needs no more objects, so that the rest of the range only has to be counted. */
@@ -95,7 +101,7 @@ static void read_store(const struct etcd_store *store, struct etcd_read *read, u
         read->count = etcd_store_count(store, range->from, range->to, at);
 }
 
-enum etcd_verdict etcd_reads_plan_on(struct etcd_reads *reads, struct etcd_op *request,
+enum etcd_verdict etcd_reads_plan_on(struct etcd_reads *reads, struct etcd_op *op,
                                      const struct etcd_store *store, uint64_t revision)
 {
     const struct etcd_mirror *mirror = &reads->request->memory->mirror;
@@ -104,7 +110,7 @@ enum etcd_verdict etcd_reads_plan_on(struct etcd_reads *reads, struct etcd_op *r
     size_t n_done = 0, n_rows = 0;
 
     etcd_reads_forget(reads);
-    while ((verdict = etcd_plan_make(plan, request)) == ETCD_PLAN_READ) {
+    while ((verdict = etcd_plan_make(plan, op)) == ETCD_PLAN_READ) {
         for (; n_done < plan->n_reads; n_done++) {
             if (n_rows > etcd_reads_rows_max(mirror)) {
                 (void)etcd_error_set(&plan->error, ETCD_ANSWER_TOO_LARGE);
@@ -117,11 +123,9 @@ enum etcd_verdict etcd_reads_plan_on(struct etcd_reads *reads, struct etcd_op *r
     return verdict;
 }
 
-enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *request,
-                                  uint64_t revision)
+enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *op, uint64_t revision)
 {
-    return etcd_reads_plan_on(reads, request, &reads->request->memory->mirror.follower.store,
-                              revision);
+    return etcd_reads_plan_on(reads, op, &reads->request->memory->mirror.follower.store, revision);
 }
 
 /* ---- from the validators ---- */
@@ -165,8 +169,9 @@ static size_t copy_objects(const struct apm2_objects *found, struct etcd_read *r
     return size;
 }
 
-/* Starts the reads again as a large request, or waits until the caller has fewer of those. The wait
- * fails only if the validators do not answer and the request's time is up. */
+/* Starts the reads again as a large request, or waits until the caller has fewer of those. While
+ * the validators answer, etcd_request_stay_in_line keeps extending the request's deadline, so the
+ * wait can time out only in an outage. */
 static void become_large(void *state)
 {
     struct etcd_reads *reads = state;
@@ -187,9 +192,9 @@ static void become_large(void *state)
 static void on_read(void *state, struct apm2_call *call)
 {
     static const struct apm2_objects none = {0};
-    struct etcd_reading *reading = state;
-    struct etcd_reads *reads = reading->reads;
-    struct etcd_read *read = &reads->plan->reads[reading - reads->readings];
+    struct etcd_reading *fetch = state;
+    struct etcd_reads *reads = fetch->reads;
+    struct etcd_read *read = &reads->plan->reads[fetch - reads->readings];
     struct etcd_error error = {.kind = ETCD_ANSWER_TOO_LARGE};
     struct apm2_error_detail why;
 
@@ -230,7 +235,7 @@ struct apm2_selection etcd_reads_select(const struct etcd_range *range)
 }
 
 static void start_read(struct etcd_reads *reads, const struct etcd_read *read,
-                       struct etcd_reading *reading)
+                       struct etcd_reading *fetch)
 {
     struct apm2_selection selection = etcd_reads_select(read->range);
 
@@ -238,15 +243,16 @@ static void start_read(struct etcd_reads *reads, const struct etcd_read *read,
     selection.limit = read->limit;
     selection.omits_values = read->omits_values;
     selection.only_counts = read->only_counts;
-    reading->reads = reads;
+    fetch->reads = reads;
     reads->n_awaited++;
     etcd_request_list(reads->request, selection,
-                      (struct etcd_callback){&reading->pending, on_read, reading});
+                      (struct etcd_callback){&fetch->pending, on_read, fetch});
 }
 
-/* Starts the reads together, so that they are likely to be answered at the same revision. Only the
- * lists of a large request that may return many keys run one after the other, to bound the memory.
- * on_read calls this function again when all started reads have ended. */
+/* Starts the reads together, so that they are likely to be answered at the same revision. There is
+ * one exception: a large request has no byte limit on its lists, so it starts only one long list at
+ * a time, to bound the memory. on_read calls this function again when all started reads have
+ * ended. */
 void etcd_reads_fetch(struct etcd_reads *reads)
 {
     const struct etcd_plan *plan = reads->plan;
@@ -262,7 +268,9 @@ void etcd_reads_fetch(struct etcd_reads *reads)
     for (size_t i = 0; i < plan->n_reads; i++) {
         const struct etcd_read *read = &plan->reads[i];
         bool is_long = reads->is_large && read->range->kind == ETCD_RANGE_MANY &&
-                       (read->limit == 0 || read->limit > SMALL_WRITES_MAX);
+                       (read->limit == 0 || read->limit > SHORT_LIST_KEYS_MAX);
+        /* A plan keeps the reads of its earlier evaluations; `is_used` marks those that the latest
+         * one needs. */
         if (!read->is_used || read->is_done || (is_long && has_long_list))
             continue;
         has_long_list |= is_long;
