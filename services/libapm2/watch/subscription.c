@@ -335,7 +335,12 @@ bool subscription_judge(struct subscription *subscription, const struct eras *er
     bool has_era = subscription->has_begun || subscription->plan.start == START_AT_CURSOR;
     /* A token that is still ahead may belong to an era that the stream learns only now. */
     const bool is_at_start = !subscription->has_begun || cursor->next == subscription->first;
+    const uint64_t newest_offset = eras->list[eras->n - 1].offset;
 
+    /* It has moved to a stream that has yet to hear of a leap, and would misread its token. */
+    if (newest_offset < subscription->newest_offset)
+        return false;
+    subscription->newest_offset = newest_offset;
     if (is_at_start && starts_at_token(subscription, eras)) {
         const struct era rest = eras_find_token(eras, subscription->plan.from.next);
         if (is_ambiguous(subscription)) {

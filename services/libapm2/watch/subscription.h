@@ -66,6 +66,7 @@ struct subscription {
     uint64_t next_offset;        /* of the next record, which may be the first of its era */
     bool has_begun;
     uint64_t assumed_until_ms; /* the era of its start is only assumed */
+    uint64_t newest_offset;    /* of the newest eras by which it has been judged */
 
     struct buf unread;
     size_t read_bytes;  /* at the front of `unread` */
