@@ -179,7 +179,7 @@ void channel_explain(const struct subscription *subscription, struct apm2_error_
 {
     const struct stream *stream = subscription->channel->stream;
 
-    if (stream_eras(stream) != nullptr && !subscription->is_judged)
+    if (stream_eras(stream) != nullptr && !subscription->is_judged && !subscription->awaits_start)
         (void)apm2_fail(ret_detail, APM_ERR_NOT_CURRENT,
                         "the cursor is from a later epoch than the validators that answer");
     else
@@ -195,6 +195,7 @@ static void judge_cursors(struct channel *channel, const struct eras *eras, bool
         if (at->is_judged && !are_eras_new)
             continue;
         at->n_records = stream_n_records(channel->stream);
+        at->n_in_eras = stream_n_records_in_eras(channel->stream);
         at->is_judged = subscription_judge(at, eras);
         /* The stream has passed it while it waited, or its token has become a number. */
         uint64_t passed = at->is_covered ? stream_position(channel->stream) : channel->next;
@@ -370,7 +371,7 @@ static void aim(struct channel *channel)
 static bool is_hurried(const struct channel *channel)
 {
     for (const struct subscription *at = first_of(channel); at != nullptr; at = after(at))
-        if (at->plan.end != UINT64_MAX || at->hurry_revision != 0)
+        if (at->plan.end != UINT64_MAX || at->hurry_revision != 0 || at->awaits_start)
             return true;
     return false;
 }

@@ -137,6 +137,15 @@ uint64_t stream_n_records(const struct stream *stream)
     return stream_rank(counts, stream->tally.n, stream->tally.needed);
 }
 
+uint64_t stream_n_records_in_eras(const struct stream *stream)
+{
+    uint64_t counts[VALIDATORS_MAX];
+
+    for (uint32_t i = 0; i < stream->tally.n; i++)
+        counts[i] = stream->witnesses[i].is_set_aside ? 0 : stream->witnesses[i].page.n_records;
+    return stream_rank(counts, stream->tally.n, stream->tally.needed);
+}
+
 bool stream_is_at_tip(const struct stream *stream)
 {
     uint32_t n = 0;

@@ -43,6 +43,8 @@ uint64_t stream_position(const struct stream *stream);
 const struct eras *stream_eras(const struct stream *stream);
 /* An honest validator has said that the namespace has at least so many. */
 uint64_t stream_n_records(const struct stream *stream);
+/* The same, but it has named the confirmed eras too, so these are right for so many records. */
+uint64_t stream_n_records_in_eras(const struct stream *stream);
 /* When they last answered, enough validators had nothing newer. */
 bool stream_is_at_tip(const struct stream *stream);
 /* When it last advanced, or enough validators said that it is complete. 0: never. */

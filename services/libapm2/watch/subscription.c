@@ -351,6 +351,14 @@ bool subscription_judge(struct subscription *subscription, const struct eras *er
         cursor->next = subscription->first = rest.first_seq;
         has_era = true;
     }
+    /* A leap may lie between the stream's records and the present. A cursor would then name the
+     * wrong era, and a token would stand for the wrong record. */
+    subscription->awaits_start = subscription->plan.is_from_now && !subscription->has_begun &&
+                                 cursor->next > subscription->n_in_eras;
+    if (subscription->awaits_start) {
+        task_soon(subscription->owner);
+        return false;
+    }
     if (!has_era && cursor->next > subscription->n_records)
         subscription->assumed_until_ms =
             subscription->plan.skips_pruned ? CLOCK_NEVER : io_now_ms() + ASSUMED_MS;

@@ -46,6 +46,7 @@ struct subscription_plan {
 
     struct stream_cursor from;
     enum subscription_start start;
+    bool is_from_now;  /* `from` is no later than the present, as the validators have shown it */
     bool skips_pruned; /* it begins later instead of failing */
     uint64_t end;      /* the first position that is not wanted; UINT64_MAX: none */
     uint64_t lag_max_ms;
@@ -82,7 +83,9 @@ struct subscription {
     bool is_covered;    /* the stream's filter and position are good for it */
     bool is_judged;     /* its cursor is valid in the stream's eras */
     bool shares_folder; /* it shares a stream only with names of the same first folder */
+    bool awaits_start;  /* the stream has yet to hear of the records before its start */
     uint64_t heard_ms, n_records;
+    uint64_t n_in_eras;      /* stream_n_records_in_eras when it was last judged */
     uint64_t hurry_revision; /* see channel_hurry; its owner is run when that is reached */
 };
 

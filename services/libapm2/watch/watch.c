@@ -15,8 +15,6 @@ constexpr unsigned ENDING_MS = 300;
 constexpr unsigned LISTINGS_FOR_ENDS = 6;
 /* No recovery fits into this time, so the list and the stream are of one history. */
 constexpr unsigned LIST_FRESH_MS = 3000;
-/* A stream does not lag behind a list by so many records. */
-constexpr unsigned LEAP_RECORDS_MIN = 100000;
 
 /* ---- the end ---- */
 
@@ -75,6 +73,7 @@ static void subscribe(struct apm2_watch *watch, uint64_t n_records)
 {
     struct subscription_plan plan = watch->plan.subscription;
 
+    plan.is_from_now = watch->plan.is_from_now;
     if (watch->plan.is_from_now)
         plan.from =
             (struct stream_cursor){.epoch = watch->task.engine->cluster->epoch,
@@ -214,19 +213,11 @@ static void locate(struct apm2_watch *watch, uint64_t now_ms)
 
 /* ---- steps ---- */
 
-/* The list's revision lies behind a leap that the stream has yet to hear of, so it is not known
- * which record it stands for. */
-static bool is_beyond_a_leap(const struct apm2_watch *watch)
-{
-    return lists_objects(watch) &&
-           watch->subscription->first > watch->subscription->n_records + LEAP_RECORDS_MIN;
-}
-
 static void await_beginning(struct apm2_watch *watch, uint64_t now_ms)
 {
     if (subscription_has_failed(watch->subscription)) {
         end(watch, &watch->subscription->error);
-    } else if (!watch->subscription->has_begun) {
+    } else if (!watch->subscription->has_begun && !watch->subscription->awaits_start) {
         return;
     } else if (watch->owes_present && now_ms > watch->listed_ms + LIST_FRESH_MS +
                                                    engine_allowance_ms(watch->task.engine)) {
@@ -234,7 +225,7 @@ static void await_beginning(struct apm2_watch *watch, uint64_t now_ms)
         subscription_free(&watch->subscription);
         watch->phase = WATCH_LOCATING;
         task_soon(&watch->task);
-    } else if (is_beyond_a_leap(watch)) {
+    } else if (watch->subscription->awaits_start) {
         task_at(&watch->task, now_ms + LIST_AGAIN_MS);
     } else {
         subscription_free(&watch->probe);

@@ -152,6 +152,8 @@ WRAP(bool, subscription_judge, struct subscription *subscription, const struct e
                   (subscription->plan.kind != STREAM_OBJECTS || subscription->plan.skips_pruned) &&
                   eras_judge(eras, cursor->offset, cursor->next) == ERA_CUT);
     const uint64_t newest_offset = eras->list[eras->n - 1].offset;
+    situation("a watch from now has waited for its stream to hear of a leap",
+              subscription->awaits_start && newest_offset > subscription->newest_offset);
     situation("a watch from a revision moves to a stream that has not heard of its leap",
               subscription->has_begun && subscription->plan.start == START_AT_TOKEN &&
                   cursor->next == subscription->first && cursor->offset > newest_offset);
