@@ -243,6 +243,7 @@ static void note_progress(struct channel *channel, const struct eras *eras)
 {
     uint64_t next = stream_position(channel->stream), heard_ms = stream_heard_ms(channel->stream);
     uint64_t n_records = stream_n_records(channel->stream);
+    uint64_t n_in_eras = stream_n_records_in_eras(channel->stream);
     bool at_tip = stream_is_at_tip(channel->stream);
 
     if (!channel->needs_aim)
@@ -253,6 +254,7 @@ static void note_progress(struct channel *channel, const struct eras *eras)
         if (!is_served(at))
             continue;
         at->heard_ms = heard_ms > at->heard_ms ? heard_ms : at->heard_ms;
+        at->is_era_assumed &= n_in_eras < at->first;
         at->was_at_tip |= at_tip && at->plan.end == UINT64_MAX;
         at->behind_ms = at_tip ? 0 : at->behind_ms;
         subscription_advance(at, next, eras);

@@ -324,10 +324,10 @@ static bool starts_at_token(const struct subscription *subscription, const struc
     return number >= ERAS_FAR || (rest.offset > 0 && rest.offset + rest.first_seq == number);
 }
 
-/* A start beyond the records that the stream knows of may lie behind a leap that it has yet to hear
- * of. No cluster is restored within this time, so such a leap has cut nothing. A start at the
- * oldest record rests on no list, and needs no such limit. */
-constexpr unsigned ASSUMED_MS = 5000;
+bool subscription_assumes_era(const struct subscription *subscription)
+{
+    return subscription->is_era_assumed && subscription->cursor.next == subscription->first;
+}
 
 bool subscription_judge(struct subscription *subscription, const struct eras *eras)
 {
@@ -359,10 +359,11 @@ bool subscription_judge(struct subscription *subscription, const struct eras *er
         task_soon(subscription->owner);
         return false;
     }
-    if (!has_era && cursor->next > subscription->n_records)
-        subscription->assumed_until_ms =
-            subscription->plan.skips_pruned ? CLOCK_NEVER : io_now_ms() + ASSUMED_MS;
-    else if (is_at_start && io_now_ms() < subscription->assumed_until_ms &&
+    /* Any other start may lie in the future, so it cannot wait. A leap before it cuts nothing that
+     * this reader has passed. */
+    if (!subscription->has_begun && subscription->plan.start != START_AT_CURSOR)
+        subscription->is_era_assumed = cursor->next > subscription->n_in_eras;
+    else if (subscription_assumes_era(subscription) &&
              eras_offset_of(eras, cursor->next) < ERAS_FAR)
         has_era = false;
     enum era_verdict verdict = has_era ? eras_judge(eras, cursor->offset, cursor->next) : ERA_KEPT;

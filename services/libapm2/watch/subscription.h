@@ -66,8 +66,8 @@ struct subscription {
     uint64_t first;              /* where it began */
     uint64_t next_offset;        /* of the next record, which may be the first of its era */
     bool has_begun;
-    uint64_t assumed_until_ms; /* the era of its start is only assumed */
-    uint64_t newest_offset;    /* of the newest eras by which it has been judged */
+    bool is_era_assumed;    /* no stream has heard of all records before `first` yet */
+    uint64_t newest_offset; /* of the newest eras by which it has been judged */
 
     struct buf unread;
     size_t read_bytes;  /* at the front of `unread` */
@@ -114,6 +114,8 @@ bool subscription_has_failed(const struct subscription *subscription);
 bool subscription_is_complete(const struct subscription *subscription);
 /* All changes up to this revision are read or unread. */
 uint64_t subscription_revision(const struct subscription *subscription);
+/* It is still at its start, and a leap may lie before that. Its cursor may name the wrong era. */
+bool subscription_assumes_era(const struct subscription *subscription);
 /* After what has been read. */
 struct stream_cursor subscription_cursor(const struct subscription *subscription);
 

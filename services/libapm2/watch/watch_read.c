@@ -28,10 +28,11 @@ static struct stream_cursor place_of(const struct apm2_watch *watch)
                                     : subscription_cursor(watch->subscription);
 }
 
-/* Until all present holders or objects are told, a new watch has to list them again. */
+/* Until all present holders or objects are told, a new watch has to list them again. While
+ * the era of the start is not known, only the program's own `from` names that place. */
 static struct stream_cursor_text cursor_of(const struct apm2_watch *watch)
 {
-    if (!watch->has_begun || watch->owes_present)
+    if (!watch->has_begun || watch->owes_present || subscription_assumes_era(watch->subscription))
         return watch->plan.from;
     const struct stream_cursor cursor = place_of(watch);
     return text_of(watch, &cursor);

@@ -160,6 +160,14 @@ WRAP(bool, subscription_judge, struct subscription *subscription, const struct e
     return real_subscription_judge(subscription, eras);
 }
 
+WRAP(bool, subscription_assumes_era, const struct subscription *subscription)
+{
+    const bool assumes_era = real_subscription_assumes_era(subscription);
+
+    situation("a program asks for the cursor of a watch whose era is not known", assumes_era);
+    return assumes_era;
+}
+
 WRAP(void, stream_explain, const struct stream *stream, uint64_t next,
      struct apm2_error_detail *ret_detail)
 {
