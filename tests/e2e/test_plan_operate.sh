@@ -30,7 +30,7 @@ create=(apm2 consensus genesis create --output g.json --actor-key t0 "${cards[@]
 expect 64 "${create[@]}" --parameter rules_version=4
 says 'needs version 5'
 expect 64 "${create[@]}" --actor-key acme.pub
-says 'either t0 or a key'
+says 'use --actor-key t0'
 cp acme.pub t0
 expect 64 "${create[@]}"
 says 'is also a file here'

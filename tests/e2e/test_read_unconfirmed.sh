@@ -3,16 +3,15 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/false_reads.sh"
 
-# python_reads LIST_OR_ALL: these reads fail, except with trust_node=True.
+# python_reads: these reads fail, except with trust_node=True.
 python_reads() {
-    expect 0 python3 - "$1" <<'PYTHON'
+    expect 0 python3 - <<'PYTHON'
 import sys
 
 import apm2
 
-questions = [{}] if sys.argv[1] == "list" else [{}, {"resource": "db/primary"}]
 with apm2.connect() as session, apm2.connect(confirmed=True) as strict:
-    for args in questions:
+    for args in {}, {"resource": "db/primary"}:
         answer = session.ask("leases", timeout=30, trust_node=True, **args)
         assert answer["confirmed"] is False and answer["leases"][0]["holder"] == "alice", answer
         for asker in session, strict:
@@ -26,13 +25,6 @@ PYTHON
 start_with_false_reads
 must apm2 lease issue db/primary --holder alice --ttl 1h
 
-# Validators of version 0.1 confirm a read by name, but no list.
-lie old n1 n2 n3 n4
-expect 0 away lease get db/primary --json
-shows .confirmed
-expect 78 away lease list
-python_reads list
-lie none n3 n4
 expect 0 away lease list --json
 shows .confirmed
 
@@ -56,7 +48,7 @@ expect 4 away lease get db/primary --json --timeout 30s
 prints ''
 expect 0 away lease get db/primary --json --node n1
 shows '.confirmed == false and .leases[0].holder == "alice"'
-python_reads all
+python_reads
 
 # Without a quorum the exit codes are those of one node's read.
 lie none n2 n3

@@ -150,7 +150,8 @@ class Release(Case):
         (first,) = read_lines("dyn", "object", "history", "notes/a")
         self.assertEqual(self.proven("--seq", first["seq"])["record"]["party"], first["party"])
         asked = caller.get("key", key=first["signer"], height=first["height"])
-        self.assertEqual((asked["party"], asked["name_member"]), (first["party"], "core"))
+        self.assertEqual(asked["party"], first["party"])
+        self.assertNotIn("name", asked)  # the caller may not read another member's names of keys
 
         run("core", "capability", "revoke", "@core/w")
         enrol("dyn")
