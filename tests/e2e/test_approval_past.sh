@@ -21,6 +21,10 @@ new_policy other
 jq '.states["used", "denied", "withdrawn"].lapse.after = "100ms"' \
     "$E2E_HERE/../../schemas/types/adjudication.json" >brief.json
 must apm2 schema register brief.json --prefix past/ --need 1 --approver alice.pem
+for name in alice robot; do
+    must apm2 capability grant "past-$name" --grantee "$name.pem" --prefix past/ \
+        --right 'adjudication/*'
+done
 for name in used denied open; do ask $name; done
 vote 0 approve used alice --yes --reason 'looks good'
 must apm2 object step past/used adjudication.Used

@@ -33,7 +33,7 @@ is_read_and_proved() { # NAME ARGUMENT...
     must client event get --archive "$archive" "${@:2}" --json --confirmed
     [[ $(jq -s 'map(del(.confirmed)) | .[0] == .[1]' "$WORK/said" "$WORK/$1.json") == true ]] ||
         fail "$1: $(<"$WORK/said") instead of $(<"$WORK/$1.json")"
-    must client proof get --archive "$archive" "${@:2}" --content --output "$WORK/proof.json"
+    must client proof get --archive "$archive" "${@:2}" --content --yes --output "$WORK/proof.json"
     must apm2 proof verify "$WORK/proof.json" --genesis "$DIR/genesis.json"
 }
 for ((seq = 0; seq <= last; seq++)); do
