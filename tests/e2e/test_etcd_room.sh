@@ -23,8 +23,10 @@ must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" --parameter objects_max=65
 etcd_go_build
 for node in "${NODES[@]}"; do
     echo 'mempool_bytes: 1MiB' >>"$DIR/$node/apm2.yaml"
+    # One at a time, because the revisions leap above etcd's when a quorum starts anew.
+    must apm2 dev restart "$node" --timeout 100s
+    settle
 done
-must apm2 dev restart --timeout 100s
 must apm2 namespace create other --grantee "$DIR/operator.pem" "${t0[@]}"
 for wrong in room= room=5 room=1GB room=3GiB revisions=0 revisions=100000000000000; do
     expect 64 apm2 governance set-parameter "$wrong" "${t0[@]}"

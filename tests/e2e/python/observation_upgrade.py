@@ -36,7 +36,7 @@ class Upgrade(tenancy.Tenancy):
         self.assertEqual((used["bytes"] // 400_000, "tenant" in used), (5, False))
         self.clean_up_beside(self.tenant("big"), "big/", seen, "u/x")
         self.report(seen, "live")
-        with self.assertRaisesRegex(apm2.Error, "version 5"):
+        with self.assertRaisesRegex(apm2.Error, "rules are too old"):
             seen.add("u/down", COUNTER, -1)
         move_to_rules_5()
         self.until(lambda: seen.add("u/down", COUNTER, -1, request_id="one", copies=4).nodes, 4)
