@@ -43,7 +43,7 @@ sleep 1.1
 lists pending --history --since 1s
 lists '' --history --policy other
 expect 1 apm2 approval show past/never
-says 'there is no request past/never in kernel$'
+says 'there is no request past/never in kernel that this key may read$'
 expect 0 env APM2_CLUSTER="$DIR" PYTHONPATH="$E2E_HERE/../../services/libapm2/python" \
     LD_LIBRARY_PATH="${APM2_BIN%/cli/apm2}/libapm2" python3 -Bc 'import apm2
 with apm2.connect(key="robot.pem") as session:

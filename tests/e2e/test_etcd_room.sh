@@ -47,7 +47,7 @@ refused 'enough T0 keys approve revisions=[0-9]\{1,5\},' \
     apm2 etcd import moved "$ETCD_URL" --yes --approve-with "${T0[0]}"
 follow_advice revisions
 expect 0 apm2 etcd import moved "$ETCD_URL" --yes --json
-shows '.keys == 25001 and .revision < 1e5'
+shows '.keys == 25001 and .revision > .etcd_revision and .revision < 2e6'
 
 must apm2 gateway add full --leases-max 1
 gateway_start both "$E2E_NET.21" \

@@ -88,8 +88,8 @@ assert_settled dyn
 approve=(--approve-with "${T0_KEYS[@]}")
 must apm2 governance set-parameter leases_max=70000 --key acme.pem "${approve[@]}"
 must apm2 namespace create second --grantee t0 --key bolt.pem "${approve[@]}"
-expect 77 as bolt namespace list
-says 'every namespace'
+expect 0 as bolt namespace list --json
+shows '[.namespaces[].name] == ["kernel"]'
 must apm2 dev add-node
 must apm2 consensus add-validator --key-file "$DIR/n5/keys/n5.card.json" --wait --key core.pem \
     "${approve[@]}"
