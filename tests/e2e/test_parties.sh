@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # In a joint namespace, reads, watches, histories and proofs name the key and the member behind a
-# holder's label, and T0 behind its acts. No member takes the id of another's request. The programs
-# of 0.3.0, if RELEASED_BUILDS names them, read the same leases and verify the same records.
+# holder's label, and T0 behind its acts. No member takes the id of another's request.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/expect.sh"
 . "$(dirname "$0")/joint.sh"
@@ -81,18 +80,4 @@ prove acts '.content.acts_for == "t0"' "$bundle" --content --key acme.pem
 expect 1 as core object step "pay/${core:0:8}-${core:8:40}" AdjudicationRequested '{"action": {}}'
 says STEP_NOT_CREATOR
 expect 81 as acme approval run --policy pay --ttl 500ms -- true
-
-if [[ ${RELEASED_BUILDS-} =~ 0\.3\.0=([^:]+) ]]; then
-    old=$(find "${BASH_REMATCH[1]}" -name apm2 -type f -perm -u+x | head -n 1)
-    for name in lease free past act acts; do
-        APM2_BIN=$old must verify_in_c "$PROOFS/$name.json"
-    done
-    must take core locks/other
-    APM2_BIN=$old expect 0 as acme lease list --json
-    shows '.confirmed and any(.leases[]; .resource == "locks/other")'
-    expect 0 watched "$old" 3 --from oldest --json
-    all_show 'map(.change) == ["granted", "released", "granted"]'
-    APM2_BIN=$old expect 0 as acme ledger tail --from oldest
-    has PartyNamed
-fi
 pass

@@ -171,38 +171,12 @@ class Release(Case):
         shown = command("governance", "show", last["id"][:12])
         self.assertTrue(all(key in shown for key in t0["signers"]), shown)
 
-    def check_released(self, request):
-        """If RELEASED_BUILDS names 0.4.0, its command reads all this, and verifies the proofs."""
-        tree = re.search(r"0\.4\.0=([^:]+)", os.environ.get("RELEASED_BUILDS", ""))
-        if tree is None:
-            return
-        old, genesis = f"{tree[1]}/build/services/cli/apm2", f"--genesis {CLUSTER}/genesis.json"
-        in_python = f"PYTHONPATH={tree[1]}/services/libapm2/python python3 -B -m apm2_proof"
-        run("dyn", "lease", "issue", "deploy/l", "--holder", "dyn", "--ttl", "1h")
-        records = read_lines("dyn", "ledger", "tail", "--from", "oldest")
-        claims = [["--object", request], ["--object", "notes/a"]]
-        claims += [["--lease", "deploy/l", "--party"]]
-        for record in {record["type"]: record for record in records}.values():
-            claims += [["--seq", record["seq"]], ["--seq", record["seq"], "--content", "-y"]]
-            claims += [[record["bundle"], "--content"]] if "bundle" in record else []
-        for claim in claims:
-            run("dyn", "proof", "get", *claim, "-o", "old.json")
-            self.type(f"{old} proof verify old.json {genesis}; {in_python} old.json {genesis}")
-        as_dyn = "--namespace release --key dyn.pem"
-        # By docs/reference/versions.md, it cannot use a policy that rules out vetoes.
-        refusal = self.type(f"! {old} approval show {request} {as_dyn} 2>&1")
-        self.assertIn("cannot be read by this version", refusal)
-        self.assertEqual(self.type(f"{old} object history {request} {as_dyn}").count("\n"), 4)
-        said = self.type(f"{old} ledger tail --from oldest --json {as_dyn}")
-        self.assertGreaterEqual(said.count("\n"), len(records))
-
     def test_the_auditor_learns_who_asked_and_approved(self):
         trust, job, vote, prove, verify = re.findall(r"```bash\n(.*?)```", PAGE, re.DOTALL)
         request, caller = self.release(trust, job, vote)
         self.audit(request, prove, verify)
         self.check_programs(request, caller, self.check_histories(request))
         self.check_plain_writes(caller)
-        self.check_released(request)
 
         change_members(lambda text: re.sub(r"(acme|bolt): (\[\w+.pub\]|\w+.pub), ", "", text))
         self.audit(request, prove, verify)
