@@ -15,8 +15,8 @@ static void advance(struct json_split *split, size_t size)
 /* Files that were joined with cat have a byte order mark each. */
 static void skip_blanks(struct json_split *split)
 {
-    while ((split->rest = text_without_mark(split->rest)).size > 0 &&
-           memchr(" \t\r\n", split->rest.data[0], 4) != nullptr)
+    while ((split->rest = text_without_mark(split->rest)).size > 0 && split->rest.data[0] != 0 &&
+           strchr(" \t\r\n", split->rest.data[0]) != nullptr)
         advance(split, 1);
 }
 

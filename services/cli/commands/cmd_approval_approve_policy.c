@@ -71,8 +71,10 @@ int cmd_approval_approve_policy(const struct invocation *invocation)
     if (has_option(invocation, OPTION_digest))
         return approve_by_digest(invocation);
     if (definition_flags_read(invocation, &flags, &error) == APM_OK &&
-        policy_change_open(&invocation->target, invocation->args[0], flags.options,
-                           has_option(invocation, OPTION_breaking), &policy, &error) == APM_OK &&
+        policy_change_open(&invocation->target,
+                           (struct policy_request){invocation->args[0], flags.options,
+                                                   has_option(invocation, OPTION_breaking)},
+                           &policy, &error) == APM_OK &&
         schema_change_approve(&policy.change, &error) == APM_OK)
         schema_print_approved(invocation, &policy.change);
     schema_change_release(&policy.change);

@@ -172,8 +172,10 @@ static int put_in_force(const struct invocation *invocation)
     if (policy_requesters_read(people.requesters, &people.requester_keys, &error) != APM_OK)
         return say_error(invocation, &error);
     if (definition_flags_read(invocation, &flags, &error) == APM_OK &&
-        policy_change_open(&invocation->target, invocation->args[0], flags.options,
-                           has_option(invocation, OPTION_breaking), &policy, &error) == APM_OK &&
+        policy_change_open(&invocation->target,
+                           (struct policy_request){invocation->args[0], flags.options,
+                                                   has_option(invocation, OPTION_breaking)},
+                           &policy, &error) == APM_OK &&
         schema_change_register(&policy.change, &error) == APM_OK) {
         json_t *granted = json_array();
         error.err = policy_grant(&policy.change, &people, granted, &error);

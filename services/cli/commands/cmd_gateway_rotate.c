@@ -26,7 +26,8 @@ int cmd_gateway_rotate(const struct invocation *invocation)
                            : file.has_certificate     ? "certificate"
                            : file.oidc.issuer[0] != 0 ? "issuer with its claims"
                                                       : "token";
-    if (caller_rotate(&folder, &request, overlap_ms, &file, token, &error) != APM_OK)
+    if (caller_rotate(&folder, (struct caller_rotation){&request, overlap_ms}, &file, token,
+                      &error) != APM_OK)
         return say_error(invocation, &error);
     credential_report(invocation, &file, token);
     if (overlap_ms > 0 && !say_is_json(invocation))

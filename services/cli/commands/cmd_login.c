@@ -105,7 +105,7 @@ int cmd_login(const struct invocation *invocation)
         (void)command_fail(&error, APM_ERR_USAGE,
                            "--ttl: give the time that the job needs, as in 15m");
     if (error.err == APM_OK)
-        error.err = login_start(&invocation->target, &request, &wish, &folder, &login, &error);
+        login = login_start(&invocation->target, &request, &wish, &folder, &error);
     const int code = login != nullptr ? hand_over(invocation, &wish, &folder, login)
                                       : say_error(invocation, &error);
     login_wish_release(&wish);

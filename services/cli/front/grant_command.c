@@ -50,9 +50,8 @@ static int submit_grant(const struct invocation *invocation, json_t *payload,
     struct grantor grantor = {&submitter, .space = space != nullptr ? space : NAMESPACE_KERNEL};
     const int code =
         ttl_limit_read(invocation, &limit_ms, &error) == APM_OK &&
-                (limit_ms == 0 ||
-                 ttl_check_grant(&invocation->target, limit_ms, apm2_key_public(submitter.key),
-                                 payload, &grantor.amendment, &error) == APM_OK) &&
+                (limit_ms == 0 || ttl_check_grant(&submitter, limit_ms, payload, &grantor.amendment,
+                                                  &error) == APM_OK) &&
                 grantee_submit(grantee, &grantor, payload, &batches, &error) == APM_OK
             ? report_grant(invocation, &grantor, type, batches.list)
             : say_error(invocation, &error);

@@ -54,22 +54,22 @@ static enum apm_err make_next(struct schema_change *change,
     return err == APM_OK ? APM_OK : command_fail(error, err, "%s", detail.text);
 }
 
-enum apm_err policy_change_open(const struct target *target, const char *name,
-                                struct definition_options options, bool accepts_breaks,
+enum apm_err policy_change_open(const struct target *target, struct policy_request request,
                                 struct policy_change *policy, struct command_error *ret_error)
 {
     struct schema_change *change = &policy->change;
 
     *change = (struct schema_change){};
-    enum apm_err err = policy_prefix(name, policy->prefix, ret_error);
+    enum apm_err err = policy_prefix(request.name, policy->prefix, ret_error);
     if (err == APM_OK)
-        err = schema_change_open(target, policy->prefix, accepts_breaks, change, ret_error);
+        err = schema_change_open(target, policy->prefix, request.accepts_breaks, change, ret_error);
     if (err != APM_OK)
         return err;
     /* Approvers who type the keys in another order mean the same version. */
-    options.sorts_approvers = true;
-    return change->present == nullptr ? make_first(change, name, &options, ret_error)
-                                      : make_next(change, &options, ret_error);
+    request.options.sorts_approvers = true;
+    return change->present == nullptr
+               ? make_first(change, request.name, &request.options, ret_error)
+               : make_next(change, &request.options, ret_error);
 }
 
 enum apm_err policy_change_open_existing(const struct target *target, const char *name,

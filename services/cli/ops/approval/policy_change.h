@@ -6,6 +6,12 @@
 
 #include "services/cli/ops/schema/schema_change.h"
 
+struct policy_request {
+    const char *name;
+    struct definition_options options;
+    bool accepts_breaks;
+};
+
 struct policy_change {
     char prefix[EVENT_RESOURCE_MAX + 2];
     struct schema_change change;
@@ -18,9 +24,9 @@ struct policy_change {
 /* In place. The wanted version is the one in force, or else the shipped `adjudication`, with
  * the options filled in. End with schema_change_release, also after a failure.
  */
-[[nodiscard]] enum apm_err policy_change_open(const struct target *target, const char *name,
-                                              struct definition_options options,
-                                              bool accepts_breaks, struct policy_change *policy,
+[[nodiscard]] enum apm_err policy_change_open(const struct target *target,
+                                              struct policy_request request,
+                                              struct policy_change *policy,
                                               struct command_error *ret_error);
 
 /* The same without a wanted version, for the type at the prefix that `name` gives with or

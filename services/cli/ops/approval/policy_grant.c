@@ -68,10 +68,12 @@ static bool find_grantee(const struct policy_people *people, const struct key *k
     return false;
 }
 
-static enum apm_err send_grant(struct submitter *submitter, const struct grantor *grantor,
-                               const struct policy_people *people, const struct key *key,
-                               json_t *payload, struct command_error *error)
+static enum apm_err send_grant(struct submitter *submitter, const struct policy_people *people,
+                               const struct key *key, json_t *payload, struct command_error *error)
 {
+    const char *space = submitter->target.space;
+    const struct grantor *grantor =
+        &(struct grantor){submitter, .space = space != nullptr ? space : NAMESPACE_KERNEL};
     enum apm_err err = submit_event(submitter, "CapabilityGranted", json_copy(payload), error);
     struct grantee grantee;
 
@@ -117,7 +119,7 @@ static enum apm_err grant(struct schema_change *change, const struct role *role,
     reserve_id(&grantor, &id);
     json_t *payload = json_pack("{s:s, s:s, s:O, s:s}", "capability_id", id.text, "subject",
                                 subject, "rights", role->rights, "resource_prefix", change->prefix);
-    const enum apm_err err = send_grant(submitter, &grantor, role->people, key, payload, error);
+    const enum apm_err err = send_grant(submitter, role->people, key, payload, error);
     json_decref(payload);
     if (err == APM_OK)
         (void)json_array_append_new(role->granted,

@@ -76,10 +76,10 @@ static enum apm_err check_id_is_free(const struct snapshot *snapshot, const char
     return error->err;
 }
 
-enum apm_err ttl_check_grant(const struct target *target, uint64_t limit_ms, const uint8_t *signer,
-                             const json_t *grant, json_t **ret_amendment,
-                             struct command_error *ret_error)
+enum apm_err ttl_check_grant(const struct submitter *signer, uint64_t limit_ms, const json_t *grant,
+                             json_t **ret_amendment, struct command_error *ret_error)
 {
+    const struct target *target = &signer->target;
     const char *space = target->space;
     const char *id = json_text(grant, "capability_id");
     struct snapshot snapshot = {0};
@@ -87,7 +87,7 @@ enum apm_err ttl_check_grant(const struct target *target, uint64_t limit_ms, con
     if (snapshot_read(target, space != nullptr ? space : NAMESPACE_KERNEL, SNAPSHOT_CAPABILITIES,
                       &snapshot, ret_error) == APM_OK &&
         check_id_is_free(&snapshot, id, limit_ms, ret_error) == APM_OK &&
-        check_signer(&snapshot, signer, grant, limit_ms, ret_error) == APM_OK)
+        check_signer(&snapshot, apm2_key_public(signer->key), grant, limit_ms, ret_error) == APM_OK)
         *ret_amendment =
             json_pack("{s:s, s:I}", "capability_id", id, "lease_ttl_max_ms", (json_int_t)limit_ms);
     snapshot_release(&snapshot);

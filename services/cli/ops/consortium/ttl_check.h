@@ -14,11 +14,11 @@
 
 #include "services/cli/ops/base/error.h"
 #include "services/cli/ops/base/target.h"
+#include "services/cli/ops/submit/submitter.h"
 
-/* Checks the JSON payload `grant`, which the public key `signer` is to sign, with the ttl limit
+/* Checks the JSON payload `grant`, which `signer` is to sign, with the ttl limit
  * `limit_ms`. On success, *ret_amendment is the payload of the amendment, as a new reference. */
-enum apm_err ttl_check_grant(const struct target *target, uint64_t limit_ms, const uint8_t *signer,
-                             const json_t *grant, json_t **ret_amendment,
-                             struct command_error *ret_error);
+enum apm_err ttl_check_grant(const struct submitter *signer, uint64_t limit_ms, const json_t *grant,
+                             json_t **ret_amendment, struct command_error *ret_error);
 
 #endif

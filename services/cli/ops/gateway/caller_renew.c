@@ -80,10 +80,18 @@ static void add_old_terms(const char *parent, json_t *old, json_t *grant)
     copy_unless_given(grant, "actors_max", json_object_get(old, "actors_max"));
 }
 
+/* One of a caller's grants: its place in the file, and its row in the cluster's answer. */
+struct held_grant {
+    uint32_t index;
+    json_t *row;
+};
+
 static enum apm_err replace(const struct caller_folder *folder,
                             const struct caller_renewal *request, struct caller_file *file,
-                            uint32_t index, json_t *old, struct command_error *error)
+                            struct held_grant held, struct command_error *error)
 {
+    json_t *old = held.row;
+
     if (strcmp(json_text(old, "state"), "expired") == 0 &&
         json_u64(request->terms, "ttl_ms") == 0) {
         (void)command_reject(error, OUTCOME_CAPABILITY_EXPIRED, "%s has expired", file->name);
@@ -95,7 +103,7 @@ static enum apm_err replace(const struct caller_folder *folder,
     json_t *grant = json_deep_copy(request->terms);
     add_old_terms(request->parent, old, grant);
     const bool has_quota = json_u64(grant, "leases_max") != 0;
-    if (caller_rights_replace(folder, file, index, grant, error) != APM_OK)
+    if (caller_rights_replace(folder, file, held.index, grant, error) != APM_OK)
         return error->err;
     if (json_u64(old, "actors") > 0)
         tell_note("note: its %llu logins and other descendants have ended",
@@ -142,8 +150,9 @@ enum apm_err caller_renew(const struct caller_folder *folder, const struct calle
                                (request->parent == nullptr ||
                                 strcmp(request->parent, json_text(rows[i], "parent")) == 0);
         if (err == APM_OK)
-            err = can_amend ? amend(folder, request, file, rows[i], ret_error)
-                            : replace(folder, request, file, i, rows[i], ret_error);
+            err = can_amend
+                      ? amend(folder, request, file, rows[i], ret_error)
+                      : replace(folder, request, file, (struct held_grant){i, rows[i]}, ret_error);
         *ret_n_renewed += err == APM_OK;
         json_decref(rows[i]);
     }

@@ -67,11 +67,13 @@ static enum apm_err check_overlap(const struct caller_file *file, uint64_t overl
     return APM_OK;
 }
 
-enum apm_err caller_rotate(const struct caller_folder *folder,
-                           const struct credential_request *request, uint64_t overlap_ms,
+enum apm_err caller_rotate(const struct caller_folder *folder, struct caller_rotation rotation,
                            struct caller_file *file, char ret_token[CALLER_TOKEN_BYTES],
                            struct command_error *ret_error)
 {
+    const struct credential_request *request = rotation.credential;
+    const uint64_t overlap_ms = rotation.overlap_ms;
+
     if (check_kind(request, file, ret_error) != APM_OK ||
         check_overlap(file, overlap_ms, ret_error) != APM_OK)
         return ret_error->err;

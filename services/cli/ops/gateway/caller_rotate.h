@@ -7,10 +7,14 @@
 #include "services/cli/ops/gateway/caller_folder.h"
 #include "services/cli/ops/gateway/credential.h"
 
-/* `file` is that of a caller in force. Its old credential works for another `overlap_ms`. */
+struct caller_rotation {
+    const struct credential_request *credential;
+    uint64_t overlap_ms; /* for so long the old credential still works */
+};
+
+/* `file` is that of a caller in force. */
 [[nodiscard]] enum apm_err caller_rotate(const struct caller_folder *folder,
-                                         const struct credential_request *request,
-                                         uint64_t overlap_ms, struct caller_file *file,
+                                         struct caller_rotation rotation, struct caller_file *file,
                                          char ret_token[CALLER_TOKEN_BYTES],
                                          struct command_error *ret_error);
 

@@ -79,22 +79,22 @@ static enum apm_err complete(const struct login_request *request, struct login_w
     return id_token_caller(request->caller, &wish->caller, error);
 }
 
-enum apm_err login_start(const struct target *target, const struct login_request *request,
-                         struct login_wish *ret_wish, struct login_folder *ret_folder,
-                         json_t **ret_login, struct command_error *ret_error)
+json_t *login_start(const struct target *target, const struct login_request *request,
+                    struct login_wish *ret_wish, struct login_folder *ret_folder,
+                    struct command_error *ret_error)
 {
     *ret_wish = (struct login_wish){
         target,       request->token_file,       request->program,
         json_array(), .ttl_ms = request->ttl_ms, .timeout_ms = target_timeout(target, TIMEOUT_MS)};
     if (complete(request, ret_wish, ret_error) != APM_OK ||
         login_folder_make(ret_folder, ret_error) != APM_OK)
-        return ret_error->err;
-    if (login_exchange(ret_wish, ret_folder, ret_login, ret_error) == APM_OK)
-        (void)json_object_set_new(*ret_login, "environment",
-                                  login_environment(ret_folder, *ret_login));
+        return nullptr;
+    json_t *login = nullptr;
+    if (login_exchange(ret_wish, ret_folder, &login, ret_error) == APM_OK)
+        (void)json_object_set_new(login, "environment", login_environment(ret_folder, login));
     else
         login_folder_remove(ret_folder);
-    return ret_error->err;
+    return login;
 }
 
 void login_wish_release(struct login_wish *wish)

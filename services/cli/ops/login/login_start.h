@@ -16,12 +16,11 @@ struct login_request {
     char *const *program;
 };
 
-/* The result is that of login_exchange(), with "environment". After a failure, the folder is gone.
- * Release the wish in any case. */
-[[nodiscard]] enum apm_err login_start(const struct target *target,
-                                       const struct login_request *request,
-                                       struct login_wish *ret_wish, struct login_folder *ret_folder,
-                                       json_t **ret_login, struct command_error *ret_error);
+/* The result is that of login_exchange(), with "environment". After a failure it is nullptr, and
+ * the folder is gone. Release the wish in any case. */
+json_t *login_start(const struct target *target, const struct login_request *request,
+                    struct login_wish *ret_wish, struct login_folder *ret_folder,
+                    struct command_error *ret_error);
 void login_wish_release(struct login_wish *wish);
 
 #endif
