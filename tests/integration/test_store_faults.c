@@ -149,18 +149,27 @@ START_TEST(an_idle_store_finds_a_lost_standby_and_so_does_the_next_start)
 }
 END_TEST
 
+/* The store may be connecting just now, and that session would keep the database in use. */
+static void vacate(void)
+{
+    on_server("ALTER DATABASE " DATABASE " ALLOW_CONNECTIONS false");
+    end_sessions();
+}
+
 static void copy_to_other(void)
 {
-    end_sessions();
+    vacate();
     on_server("CREATE DATABASE other TEMPLATE " DATABASE);
+    on_server("ALTER DATABASE " DATABASE " ALLOW_CONNECTIONS true");
 }
 
 static void swap_with_other(void)
 {
-    end_sessions();
+    vacate();
     on_server("ALTER DATABASE " DATABASE " RENAME TO aside");
     on_server("ALTER DATABASE other RENAME TO " DATABASE);
     on_server("ALTER DATABASE aside RENAME TO other");
+    on_server("ALTER DATABASE other ALLOW_CONNECTIONS true");
 }
 
 /* It lacks either a safety record or a committed block. */
