@@ -82,9 +82,10 @@ enum apm_err query_parameters(const struct reads *reads, struct query_args *, st
     if (now->rules_version >= RULES_CLOSED_READS)
         json_object_set_new(values, "reads_open", json_integer(0));
     add_limits(authority, values, changeable);
-    return admin_body(json_pack("{s:o, s:o, s:o, s:o, s:I}", "parameters", values, "used",
+    return admin_body(json_pack("{s:o, s:o, s:o, s:o, s:I, s:I}", "parameters", values, "used",
                                 used_json(authority), "promised", promised_json(authority),
                                 "changeable", changeable, "changes",
-                                (json_int_t)authority_parameter_changes(authority)),
+                                (json_int_t)authority_parameter_changes(authority), "token_offset",
+                                (json_int_t)authority_token_offset(authority)),
                       ret_body);
 }
