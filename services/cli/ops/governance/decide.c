@@ -22,7 +22,7 @@ constexpr unsigned PAUSE_MS = 200;
 
 /* What one node publishes is everywhere by then. */
 constexpr unsigned MEET_MS = 2000;
-/* Who has to bring an approved change may be gone. */
+/* The command that has to bring an approved change to the cluster may have ended. */
 constexpr unsigned BRING_MS = 10000;
 
 static enum apm_err sign_with(const char *file, struct proposal *proposal,
@@ -223,7 +223,7 @@ static enum apm_err pass_guard(const struct target *target, bool is_forced,
 }
 
 /* Only T0 can take back approvals that are published, and any actor can bring them to the cluster.
- * Who is missing for the quorum may only be starting anew. */
+ * A validator that is missing for the quorum may only be restarting. */
 static enum apm_err check_before_posting(const struct target *target, bool is_forced,
                                          const struct proposal *proposal,
                                          struct command_error *error)
@@ -305,7 +305,7 @@ static enum proposal_state meet(const struct target *target, struct proposal *pr
     }
 }
 
-/* Who approves with a validator's key or T0's may be no actor. */
+/* A user who approves with the key of a validator or of T0 may have no actor's key. */
 static enum apm_err need_actor_key(const struct target *target, const struct proposal *proposal,
                                    struct command_error *error)
 {
